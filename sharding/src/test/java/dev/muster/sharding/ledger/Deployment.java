@@ -1,7 +1,10 @@
 package dev.muster.sharding.ledger;
 
 import dev.muster.entityapi.protocol.RolloutGuard;
+import dev.muster.entityapi.schema.ComponentHistory;
 import dev.muster.entityapi.schema.EntitySchema;
+import dev.muster.entityapi.schema.UnreadComponent;
+import dev.muster.entityapi.schema.Waiver;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.testkit.simulation.RoutedCluster;
 import dev.muster.sharding.testkit.simulation.RoutedNode;
@@ -29,6 +32,9 @@ final class Deployment {
     private static final Duration MAX_SETTLING_TIME = Duration.ofMinutes(3);
     private static final int BEYOND_BUDGET_MILLIS = 60_000;
     private static final Duration LOOP_WRITE_TIME = Duration.ofMillis(50);
+    /** After a rollback, the operator gives up the new event, as with {@code muster ctl unread}. */
+    private static final Waiver NEW_EVENT_WAIVER =
+            new Waiver(UnreadComponent.ofEvent("BookedNew").name(), Waiver.ANY, Waiver.ANY);
 
     private final Ledger ledger;
     private final Workload workload;
@@ -57,6 +63,9 @@ final class Deployment {
         this.newRelease = new LedgerRelease(workload, true, accounts, sessions);
         this.release = oldRelease;
         this.cluster = new RoutedCluster(release, seed, ledger);
+        if (profile == Workload.Profile.FULL && accounts.groupCommit()) {
+            ledger.setGroupListener(this::failGroupSometimes);
+        }
     }
 
     /** Runs a seed, adds its rare paths to the counts, and returns its violations. */
@@ -79,7 +88,7 @@ final class Deployment {
 
     private void runAndCheck() {
         VirtualScheduler scheduler = cluster.simulation().scheduler();
-        ledger.start(cluster.simulation());
+        ledger.start(cluster);
         workload.start(cluster);
         join(random.nextInt(1, 5), () -> operate(random.nextInt(1, 3)));
         if (random.nextInt(5) == 0) {
@@ -96,6 +105,7 @@ final class Deployment {
             scheduler.advance(Duration.ofSeconds(1));
         } while (ledger.now() < endNanos && ledger.entries().stream().anyMatch(oracle::isOpen));
         oracle.check();
+        new RunOracle(ledger).check();
     }
 
     private void operate(int remaining) {
@@ -203,10 +213,14 @@ final class Deployment {
             replace(nodes, () -> endRollout(next));
             return;
         }
+        boolean stopsAll = random.nextInt(4) == 0;
+        if (!stopsAll) {
+            workload.expectRollback();
+        }
         join(
                 1,
                 () -> cluster.afterMillis(random.nextInt(4000), () -> {
-                    if (random.nextInt(4) == 0) {
+                    if (stopsAll) {
                         record(RarePath.FULL_STOP_IN_ROLLOUT);
                         stopAll(staying(), () -> endRollout(next));
                     } else {
@@ -254,11 +268,12 @@ final class Deployment {
                 .typeContextOf(LedgerRelease.Account.class)
                 .protocol()
                 .schema();
-        RolloutGuard guard = node.process()
-                .typeContextOf(isNew ? LedgerRelease.NewAccount.class : LedgerRelease.Account.class)
-                .rollout();
+        RolloutGuard guard = LedgerRelease.guardOf(node);
         guard.setHasOtherMembers(isRollingOut);
         guard.update(isNew && isRollingOut ? oldSchema : null, isRollingOut);
+        if (!isNew && hasRolledOut && !isRollingOut) {
+            guard.unreadValues().update(ComponentHistory.EMPTY, List.of(NEW_EVENT_WAIVER));
+        }
     }
 
     private void disturb() {
@@ -279,6 +294,14 @@ final class Deployment {
             cluster.nodes().stream()
                     .filter(node -> node.isServing() && random.nextBoolean())
                     .forEach(workload::sendBurst);
+        }
+    }
+
+    /** Loses the response to the write of a group, which an outage at a random time rarely does. */
+    private void failGroupSometimes() {
+        if (!isStoreDisturbed && !isDone && random.nextInt(4) == 0) {
+            cluster.simulation().store().setDown(true);
+            restoreStoreAfter(RarePath.STORE_OUTAGE, random.nextInt(20, 500));
         }
     }
 

@@ -3,12 +3,14 @@ package dev.muster.sharding.ledger;
 import dev.muster.entities.foundation.request.EntityName;
 import dev.muster.sharding.Effect;
 import dev.muster.sharding.Waiting;
+import dev.muster.sharding.ledger.HandlerRun.Instance;
 import dev.muster.sharding.ledger.LedgerEntry.Mode;
 import dev.muster.sharding.ledger.LedgerEntry.Origin;
 import dev.muster.sharding.ledger.LedgerEntry.Work;
 import dev.muster.sharding.testkit.simulation.RoutedNode;
 import dev.muster.sharding.testkit.simulation.SimulatedNode;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -18,6 +20,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -33,14 +36,16 @@ final class Handlers {
     private final Function<Waiting<Void>, Effect<Void>> replyLater;
     private final Waiting<Void> deferred = new Waiting<>();
     private final Map<LedgerEntry, Waiting<Void>> pipeCallers = new HashMap<>();
+    private final List<LedgerEntry> collected = new ArrayList<>();
     private Ledger ledger;
     private RandomGenerator random;
     private RoutedNode node;
+    private Instance instance;
     private EntityName name;
     private boolean hasDataToSend;
 
-    /** An outbox message, and the texts of further ones that only take room. */
-    record Outgoing(LedgerEntry message, List<String> padding) {}
+    /** What an account stores: an event, and possibly a message or a call, with further messages that only take room. */
+    record Write(HandlerRun run, @Nullable LedgerEntry outgoing, List<String> padding) {}
 
     Handlers(
             Workload workload,
@@ -60,7 +65,7 @@ final class Handlers {
         ledger = workload.ledger();
         random = process.cluster().scheduler().random();
         node = workload.nodeOf(process);
-        ledger.onActivate(name, node);
+        instance = ledger.onActivate(name, node);
     }
 
     void onPassivate() {
@@ -73,21 +78,33 @@ final class Handlers {
         });
     }
 
-    Effect<Void> handle(int id, Function<@Nullable Outgoing, Effect<Void>> effect) {
-        LedgerEntry entry = ledger.onHandled(id, node);
+    /**
+     * Handles a request, a pipe's result or the reply to a call.
+     *
+     * @param write returns the effect that stores an account's event, or erases the account
+     */
+    Effect<Void> handle(int id, int state, Supplier<Effect<Void>> done, Function<Write, Effect<Void>> write) {
+        HandlerRun run = ledger.onHandled(id, instance);
+        LedgerEntry entry = run.entry;
+        run.stateSeen = state;
+        ledger.historyOf(name).onHandled(run);
         // A request from onPassivate sometimes causes another, so a stop needs several rounds.
         hasDataToSend |= entry.origin.entity() == null || random.nextInt(3) == 0;
-        Outgoing outgoing = null;
+        LedgerEntry outgoing = null;
         switch (entry.work) {
             case PLAIN -> pipeCallers.getOrDefault(entry, deferred).replyAll(null);
-            case NEW_FEATURE -> {}
+            case NEW_REQUEST, NEW_EVENT -> run.hasNewEvent = LedgerRelease.isNewOn(node);
+            case NEW_CONSTANT -> run.isUnreadable = LedgerRelease.guardOf(node).readerSchema() != null;
+            case ERASE -> {}
+            case COLLECT -> collected.add(entry);
             case TELL -> tellOthers(entry);
             case ASK -> ask(entry);
             case AWAIT ->
                 workload.tryBlocking(() -> send(entry, workload.drawEntityAfter(name), Mode.AWAIT, Work.PLAIN));
             case LOOP -> send(entry, workload.drawAccount(), Mode.TELL, workload.isLooping() ? Work.LOOP : Work.PLAIN);
-            case SEND, FILL -> outgoing = drawOutgoing(entry);
-            case FAIL -> failAtFirst(entry);
+            case SEND, FILL -> outgoing = drawMessage(entry);
+            case CALL -> outgoing = ledger.add(new Origin(node, name, entry), name, Mode.CALL, Work.PLAIN);
+            case FAIL -> failAtFirst(run);
             case PIPE -> {
                 return startOutsideWork(entry);
             }
@@ -96,28 +113,47 @@ final class Handlers {
             }
         }
         workload.expireLeaseIfDue(node);
-        // Without a lease, the instance is kept only for a tell. An ask is refused, and a pipe's result comes again.
-        if (name.type().equals(LedgerRelease.SESSION) && (node.hasLease() || entry.mode == Mode.TELL)) {
-            entry.effects++;
+        if (name.type().equals(LedgerRelease.SESSION) || entry.work == Work.COLLECT) {
+            // An attempt that ends without a lease has failed, and its instance is gone. Only an input without a caller
+            // waits for the lease.
+            entry.effects = node.hasLease() || !entry.hasCaller() ? 1 : entry.effects;
+            return done.get();
         }
-        return effect.apply(outgoing);
+        run.batch = List.copyOf(collected);
+        collected.clear();
+        return write.apply(new Write(run, outgoing, entry.work == Work.FILL ? PADDING : List.of()));
     }
 
-    private Outgoing drawOutgoing(LedgerEntry entry) {
-        boolean fills = entry.work == Work.FILL;
-        ledger.countIf(
-                entry.mode == Mode.TELL && entry.runs == 2 && !entry.hasUnclearWrite, RarePath.TELL_WAITED_FOR_OUTBOX);
-        Work work = fills || random.nextInt(8) == 0 ? Work.FAIL : Work.PLAIN;
-        LedgerEntry message =
-                ledger.add(new Origin(node, name, entry), workload.drawAccount(), Mode.OUTBOX_MESSAGE, work);
-        return new Outgoing(message, fills ? PADDING : List.of());
+    private LedgerEntry drawMessage(LedgerEntry entry) {
+        Work work = entry.work == Work.FILL || random.nextInt(8) == 0 ? Work.FAIL : workload.drawWorkOfMessage();
+        return ledger.add(new Origin(node, name, entry), workload.drawAccount(), Mode.OUTBOX_MESSAGE, work);
     }
 
-    private void failAtFirst(LedgerEntry message) {
-        if (ledger.now() - message.sentNanos < TimeUnit.SECONDS.toNanos(1 + message.id % 12)) {
-            ledger.onReceiverFailed(name);
+    private void failAtFirst(HandlerRun run) {
+        if (ledger.now() - run.entry.sentNanos < TimeUnit.SECONDS.toNanos(1 + run.entry.id % 12)) {
+            run.hasThrown = true;
+            ledger.record(RarePath.FAILING_RECEIVER, name);
             throw new IllegalStateException("the receiver is failing");
         }
+    }
+
+    /** Plays the service of a stored call, which is sometimes slow and sometimes fails. */
+    CompletionStage<Void> callService(int id, String key) {
+        workload.ledger().onServiceCalled(id, key);
+        CompletableFuture<Void> reply = new CompletableFuture<>();
+        boolean fails = random.nextInt(6) == 0;
+        node.schedule(Duration.ofMillis(random.nextInt(random.nextInt(12) == 0 ? 8000 : 300)), () -> {
+            if (fails) {
+                reply.completeExceptionally(new IllegalStateException("the service is failing"));
+            } else {
+                reply.complete(null);
+            }
+        });
+        return reply;
+    }
+
+    void onErased(HandlerRun run) {
+        ledger.onErasureAcknowledged(run);
     }
 
     private void tellOthers(LedgerEntry entry) {
@@ -128,18 +164,14 @@ final class Handlers {
     }
 
     private void ask(LedgerEntry entry) {
-        LedgerEntry result = ledger.add(new Origin(node, name, entry), name, Mode.LONG_PIPE_RESULT, Work.PLAIN);
+        LedgerEntry result = ledger.add(new Origin(node, name, entry), name, Mode.PIPE_RESULT, Work.PLAIN);
         pipe.accept(send(entry, workload.drawPartnerOf(name), Mode.ASK, Work.PLAIN), result.id);
     }
 
     private Effect<Void> startOutsideWork(LedgerEntry entry) {
-        entry.effects += ledger.repeatsTailOfFailedGroup(entry) ? 0 : 1;
+        entry.effects = 1;
         boolean isShort = random.nextInt(12) != 0;
-        LedgerEntry result = ledger.add(
-                new Origin(node, name, entry),
-                name,
-                isShort ? Mode.SHORT_PIPE_RESULT : Mode.LONG_PIPE_RESULT,
-                Work.PLAIN);
+        LedgerEntry result = ledger.add(new Origin(node, name, entry), name, Mode.PIPE_RESULT, Work.PLAIN);
         CompletableFuture<Integer> outside = new CompletableFuture<>();
         ledger.countIf(!isShort, RarePath.SLOW_PIPE);
         node.schedule(

@@ -1,27 +1,32 @@
 package dev.muster.sharding.ledger;
 
 import dev.muster.entities.foundation.request.EntityName;
-import dev.muster.entities.storage.StoredEvent;
+import dev.muster.entities.storage.ErasureEntries;
+import dev.muster.entities.storage.StoredDeliveryState;
+import dev.muster.entityapi.protocol.ShardingStats;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.RequestForgotten;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.cluster.handoff.NodeLeave;
 import dev.muster.sharding.cluster.routing.ControlMessage;
 import dev.muster.sharding.cluster.transport.StreamBatch;
+import dev.muster.sharding.ledger.HandlerRun.Instance;
 import dev.muster.sharding.ledger.LedgerEntry.Mode;
 import dev.muster.sharding.ledger.LedgerEntry.Origin;
 import dev.muster.sharding.ledger.LedgerEntry.Work;
 import dev.muster.sharding.testkit.simulation.RoutedCluster;
 import dev.muster.sharding.testkit.simulation.RoutedNode;
 import dev.muster.sharding.testkit.simulation.SimulatedCluster;
+import dev.muster.sharding.testkit.simulation.SimulatedStore;
 import dev.muster.sharding.testkit.simulation.VirtualScheduler;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -37,12 +42,18 @@ final class Ledger implements RoutedCluster.Observer {
     private final Map<RarePath, Long> counts;
     private final @Nullable Consumer<String> log;
     private final List<LedgerEntry> entries = new ArrayList<>();
+    private final List<HandlerRun> runs = new ArrayList<>();
+    private final Map<EntityName, Instance> instances = new HashMap<>();
+    private final Map<EntityName, AccountHistory> histories = new HashMap<>();
+    private final Set<HandlerRun> withheld = new HashSet<>();
+    private final Set<String> callKeys = new HashSet<>();
     private final List<Incident> incidents = new ArrayList<>();
     private final List<String> violations = new ArrayList<>();
     private final Map<EntityName, RoutedNode> passivating = new HashMap<>();
     private final Custody custody = new Custody();
+    private Runnable groupListener = () -> {};
     private VirtualScheduler scheduler;
-    private int handlerRuns;
+    private ShardingStats counters;
     private long changedNanos;
     private long rolloutEndNanos = Long.MAX_VALUE;
 
@@ -54,59 +65,130 @@ final class Ledger implements RoutedCluster.Observer {
         this.log = log;
     }
 
-    void start(SimulatedCluster simulation) {
+    void start(RoutedCluster cluster) {
+        SimulatedCluster simulation = cluster.simulation();
+        counters = cluster.counters();
         scheduler = simulation.scheduler();
-        simulation.store().setAppendListener((written, response) -> {
+        SimulatedStore store = simulation.store();
+        store.setAppendListener((written, response) -> {
             CompletableFuture<?> unused = response.whenComplete((done, failure) -> {
                 if (failure != null) {
-                    written.forEach(row -> entryOf(row.payload()).ifPresent(this::onWriteFailed));
+                    written.forEach(row -> runsIn(row.payload()).forEach(this::onWriteFailed));
                 }
             });
         });
-        simulation
-                .store()
-                .addChangeListener((type, id, version, isErasure) -> entryOf(simulation
-                                .store()
-                                .dataOf(type + "|" + id)
-                                .journal()
-                                .get(version)
-                                .payload())
-                        .orElseThrow()
-                        .effects++);
+        store.setFailedCommitListener(entity -> historyOf(entity).openErasure().ifPresent(this::onWriteFailed));
+        store.addChangeListener((type, id, version, isErasure) -> {
+            if (isErasure) {
+                historyOf(new EntityName(type, id)).openErasure().ifPresent(this::onCommitted);
+            } else {
+                runsIn(store.dataOf(type + "|" + id).journal().get(version).payload())
+                        .forEach(this::onEventCommitted);
+            }
+        });
+        store.addJournalListener(persistenceId -> {
+            var last = store.dataOf(persistenceId).journal().lastEntry();
+            if (last != null && last.getValue().payload() instanceof StoredDeliveryState record) {
+                onRecordCommitted(persistenceId, record);
+            }
+        });
     }
 
-    private Optional<LedgerEntry> entryOf(Object payload) {
-        return payload instanceof StoredEvent stored
-                ? Optional.of(entries.get(Custody.idIn(stored.event())))
-                : Optional.empty();
+    private Stream<HandlerRun> runsIn(Object payload) {
+        return ErasureEntries.eventsIn(payload).stream().map(stored -> runs.get(Custody.idIn(stored.event())));
     }
 
-    private void onWriteFailed(LedgerEntry entry) {
-        entry.hasUnclearWrite = true;
-        note(() -> "the write of " + entry + " fails");
+    /** An erasure can commit before it deletes anything. Until it has, a record holds the events of the new entity. */
+    private void onRecordCommitted(String persistenceId, StoredDeliveryState record) {
+        if (ErasureEntries.isErasure(record)) {
+            String[] name = persistenceId.split("[|]", 2);
+            historyOf(new EntityName(name[0], name[1])).openErasure().ifPresent(this::onCommitted);
+        }
+        runsIn(record).forEach(run -> {
+            withheld.add(run);
+            onCommitted(run);
+        });
+    }
+
+    private void onEventCommitted(HandlerRun run) {
+        if (!withheld.remove(run)) {
+            onCommitted(run);
+        }
+    }
+
+    /** Sets an action that runs when a write commits while a later request of its group has stored nothing. */
+    void setGroupListener(Runnable listener) {
+        groupListener = listener;
+    }
+
+    AccountHistory historyOf(EntityName account) {
+        return histories.computeIfAbsent(account, first -> new AccountHistory(violations::add));
+    }
+
+    private void onWriteFailed(HandlerRun run) {
+        run.hasUnclearWrite = true;
+        note(() -> "the write of " + run + " fails");
+    }
+
+    private void onCommitted(HandlerRun run) {
+        note(() -> "the store commits " + run);
+        run.isCommitted = true;
+        run.entry.effects++;
+        historyOf(run.entry.recipient).onCommitted(run);
+        countIf(!run.batch.isEmpty(), RarePath.BATCH_FROM_FIELDS_STORED);
+        countIf(run.entry.work == Work.ERASE, RarePath.ERASURE);
+        if (historyOf(run.entry.recipient).isFollowedByRunWithoutEvent(run)) {
+            groupListener.run();
+        }
+    }
+
+    /** An account that has stored nothing is erased without any change in the store. */
+    void onErasureAcknowledged(HandlerRun run) {
+        if (!run.isCommitted) {
+            onCommitted(run);
+        }
     }
 
     LedgerEntry add(Origin origin, EntityName recipient, Mode mode, Work work) {
         LedgerEntry entry = new LedgerEntry(entries.size(), origin, recipient, mode, work, now());
         entries.add(entry);
+        entry.earlierTimeouts = timeouts();
         count(RarePath.REQUEST);
         countIf(mode == Mode.AWAIT && !origin.node().isStaying(), RarePath.AWAIT_DURING_LEAVE);
         note(() -> "sends " + entry);
         return entry;
     }
 
-    LedgerEntry onHandled(int id, RoutedNode node) {
+    HandlerRun onHandled(int id, Instance instance) {
         LedgerEntry entry = entries.get(id);
-        countIf(entry.work == Work.DEFER && entry.runs > 0 && entry.handledOn != node, RarePath.DEFERRED_ASK_FOLLOWED);
-        countIf(entry.isPipeResult() && !node.isStaying(), RarePath.PIPE_FINISHED_DURING_LEAVE);
+        RoutedNode node = instance.node;
+        HandlerRun run = new HandlerRun(runs.size(), entry, instance, now());
+        countIf(entry.mode == Mode.PIPE_RESULT && !node.isStaying(), RarePath.PIPE_FINISHED_DURING_LEAVE);
         countIf(node.leaveView().hasReached(NodeLeave.Phase.FINISHING), RarePath.HANDLED_WHILE_FINISHING);
-        entry.runs++;
-        entry.runNanos.add(now());
-        entry.position = ++handlerRuns;
-        entry.handledNanos = now();
-        entry.handledOn = node;
+        runs.add(run);
+        entry.runs.add(run);
+        entry.mayHaveTimedOut = timeouts() > entry.earlierTimeouts;
+        instance.lastRunNanos = now();
         note(() -> node + " handles " + entry);
-        return entry;
+        return run;
+    }
+
+    private long timeouts() {
+        return counters.expiredAsks.sum() + counters.lostAsks.sum();
+    }
+
+    /** Checks an attempt at a stored call. */
+    void onServiceCalled(int id, String key) {
+        LedgerEntry call = entries.get(id);
+        note(() -> "the service gets " + call);
+        count(call.callKey == null ? RarePath.STORED_CALL : RarePath.STORED_CALL_REPEATED);
+        if (call.callKey == null ? !callKeys.add(key) : !call.callKey.equals(key)) {
+            violations.add("A call has no stable key of its own: " + call);
+        }
+        if (!call.parentRun.isCommitted) {
+            violations.add("A call was made before it was stored: " + call);
+        }
+        call.callKey = key;
     }
 
     void onOutcome(LedgerEntry entry, @Nullable Throwable thrown) {
@@ -125,13 +207,19 @@ final class Ledger implements RoutedCluster.Observer {
         }
     }
 
-    void onActivate(EntityName entity, RoutedNode node) {
+    Instance onActivate(EntityName entity, RoutedNode node) {
         note(() -> node + " activates " + entity.id() + " in shard " + node.shardOf(entity.type(), entity.id()));
         RoutedNode former = passivating.get(entity);
         if (former != null && former.hasLease()) {
             violations.add(
                     "An entity started during its onPassivate: " + entity.id() + " on " + node + " and " + former);
         }
+        Instance instance = new Instance(node);
+        Instance replaced = instances.put(entity, instance);
+        if (replaced != null) {
+            replaced.replacedNanos = now();
+        }
+        return instance;
     }
 
     void onRolloutEnded(RoutedNode node) {
@@ -160,27 +248,16 @@ final class Ledger implements RoutedCluster.Observer {
         record(RarePath.LONG_PASSIVATION, node, time);
     }
 
-    /** Returns whether an entry's previous run ended a group whose write has failed, so that it has to run again. */
-    boolean repeatsTailOfFailedGroup(LedgerEntry entry) {
-        return entry.runs > 1
-                && entries.stream()
-                        .anyMatch(member -> member != entry
-                                && member.recipient.equals(entry.recipient)
-                                && member.runNanos.contains(entry.runNanos.get(entry.runs - 2))
-                                && (member.hasUnclearWrite || member.runs > 1));
-    }
-
-    void onReceiverFailed(EntityName receiver) {
-        count(RarePath.FAILING_RECEIVER);
-        incidents.add(new Incident(RarePath.FAILING_RECEIVER, receiver, now(), now()));
-    }
-
     /** Checks the outcome of a keyed ask that has been sent again. */
     void onRedeliveryEnded(LedgerEntry entry, @Nullable Throwable thrown) {
         Throwable failure = thrown instanceof CompletionException ? thrown.getCause() : thrown;
+        boolean isErased = failure instanceof RequestForgotten
+                && !entry.runs.isEmpty()
+                && historyOf(entry.recipient).isErasedSince(entry.lastRun());
+        countIf(isErased, RarePath.KEY_REFUSED_AFTER_ERASURE);
         if (failure == null
                 ? entry.effects != 1
-                : failure instanceof RequestRejected || failure instanceof RequestForgotten) {
+                : failure instanceof RequestRejected || (failure instanceof RequestForgotten && !isErased)) {
             violations.add("A redelivery was not recognized: " + entry + " got " + failure);
         }
     }
@@ -202,6 +279,9 @@ final class Ledger implements RoutedCluster.Observer {
     @Override
     public void onShardStopped(RoutedNode node, String typeName, int shard) {
         count(RarePath.SHARD_STOP);
+        instances.forEach((entity, instance) -> instance.isShardStopped |= instance.node == node
+                && entity.type().equals(typeName)
+                && node.shardOf(typeName, entity.id()) == shard);
         note(() -> node + " has stopped " + typeName + shard + " in the phase "
                 + node.leaveView().phase());
     }
@@ -218,11 +298,28 @@ final class Ledger implements RoutedCluster.Observer {
         incidents.add(new Incident(kind, subject, now(), now() + time.toNanos()));
     }
 
+    /** Records an incident that is no change to the cluster, and so does not raise the load. */
+    void record(RarePath kind, Object subject) {
+        count(kind);
+        incidents.add(new Incident(kind, subject, now(), now()));
+    }
+
     /** Returns the incidents of a kind that overlap a period. */
     Stream<Incident> incidents(RarePath kind, long fromNanos, long toNanos) {
         return incidents.stream()
                 .filter(incident ->
                         incident.kind() == kind && incident.toNanos() >= fromNanos && incident.fromNanos() <= toNanos);
+    }
+
+    boolean isAnyUnderWay(long fromNanos, long toNanos, RarePath... kinds) {
+        return Stream.of(kinds)
+                .anyMatch(kind -> incidents(kind, fromNanos, toNanos).findAny().isPresent());
+    }
+
+    void require(boolean holds, String violation, Object subject) {
+        if (!holds) {
+            violations.add(violation + ": " + subject);
+        }
     }
 
     boolean hasChangedRecently() {
@@ -247,6 +344,10 @@ final class Ledger implements RoutedCluster.Observer {
 
     List<LedgerEntry> entries() {
         return entries;
+    }
+
+    List<HandlerRun> runs() {
+        return runs;
     }
 
     List<String> violations() {

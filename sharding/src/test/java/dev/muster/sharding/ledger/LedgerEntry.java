@@ -18,15 +18,20 @@ final class LedgerEntry {
         /** A keyed ask under the key of another request, which has been answered. */
         REUSED_KEY,
         OUTBOX_MESSAGE,
-        SHORT_PIPE_RESULT,
-        LONG_PIPE_RESULT
+        /** A stored call to a service, whose reply the caller then handles. */
+        CALL,
+        PIPE_RESULT
     }
 
     /** What its handler does. Unless noted, the effect is an account's event, or a change in a session's memory. */
     enum Work {
         PLAIN,
         /** A request and an event that only the new release knows. */
-        NEW_FEATURE,
+        NEW_REQUEST,
+        /** On the new release, it stores an event that the old one lacks. */
+        NEW_EVENT,
+        /** On the new release, it stores an enum constant that the old one could not read. */
+        NEW_CONSTANT,
         TELL,
         ASK,
         AWAIT,
@@ -41,7 +46,22 @@ final class LedgerEntry {
         /** Fills an account's outbox behind a message that fails. */
         FILL,
         /** Throws for some seconds. */
-        FAIL
+        FAIL,
+        /** Its effect is to add itself to a field of an account, which the next handler that writes empties. */
+        COLLECT,
+        /** Stores a call to a service. */
+        CALL,
+        /** Its effect is to erase an account. */
+        ERASE;
+
+        boolean needsNewRelease() {
+            return this == NEW_REQUEST || this == NEW_EVENT || this == NEW_CONSTANT;
+        }
+
+        /** Returns whether an account stores the effect. */
+        boolean isStored() {
+            return this != PIPE && this != DEFER && this != COLLECT;
+        }
     }
 
     /** Where a request is sent: by the application of a node, or by an entity, possibly in the handler of a parent. */
@@ -60,28 +80,26 @@ final class LedgerEntry {
     final Mode mode;
     final Work work;
     final long sentNanos;
-    /** Which run of the parent's handler has sent it. The effects of all but the last are discarded. */
-    final int parentRun;
+    /** The run that has sent it, or null if no handler has. */
+    final @Nullable HandlerRun parentRun;
 
-    final List<Long> runNanos = new ArrayList<>(1);
-    int runs;
+    final List<HandlerRun> runs = new ArrayList<>(1);
     int effects;
-    /** The position of its last run among those of all handlers. */
-    int position;
-
-    long handledNanos;
     long endedNanos;
 
+    /** The idempotency key with which the service has been called. */
     @Nullable
-    RoutedNode handledOn;
+    String callKey;
 
     boolean isAnswered;
     boolean isRedelivered;
+    /** How many attempts of any ask in the cluster had timed out when this request was sent. */
+    long earlierTimeouts;
+    /** Whether an attempt of any ask has timed out between then and its last run. */
+    boolean mayHaveTimedOut;
 
     @Nullable
     EntityException failure;
-
-    boolean hasUnclearWrite;
 
     LedgerEntry(int id, Origin origin, EntityName recipient, Mode mode, Work work, long sentNanos) {
         this.id = id;
@@ -90,21 +108,28 @@ final class LedgerEntry {
         this.mode = mode;
         this.work = work;
         this.sentNanos = sentNanos;
-        this.parentRun = origin.parent() == null ? 0 : origin.parent().runs;
+        this.parentRun = origin.parent() == null ? null : origin.parent().lastRun();
     }
 
-    boolean isPipeResult() {
-        return mode == Mode.SHORT_PIPE_RESULT || mode == Mode.LONG_PIPE_RESULT;
+    HandlerRun lastRun() {
+        return runs.get(runs.size() - 1);
+    }
+
+    boolean hasUnclearWrite() {
+        return runs.stream().anyMatch(run -> run.hasUnclearWrite);
+    }
+
+    boolean isInOutbox() {
+        return mode == Mode.OUTBOX_MESSAGE || mode == Mode.CALL;
     }
 
     boolean hasCaller() {
-        return mode != Mode.TELL && mode != Mode.OUTBOX_MESSAGE && !isPipeResult();
+        return mode != Mode.TELL && mode != Mode.PIPE_RESULT && !isInOutbox();
     }
 
-    /** Returns whether it was sent by a handler that has had no effect. */
+    /** Returns whether it was sent by a run that has had no effect. */
     boolean isDiscarded() {
-        LedgerEntry parent = origin.parent();
-        return parent != null && (parent.effects == 0 || parent.runs != parentRun);
+        return parentRun != null && (parentRun.entry.effects == 0 || parentRun.entry.lastRun() != parentRun);
     }
 
     @Override

@@ -3,6 +3,7 @@ package dev.muster.sharding.ledger;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.entities.foundation.request.EntityName;
+import dev.muster.entityapi.protocol.RolloutGuard;
 import dev.muster.sharding.Effect;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
@@ -12,11 +13,12 @@ import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Persisted;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Wire;
+import dev.muster.sharding.ledger.LedgerEntry.Mode;
+import dev.muster.sharding.ledger.LedgerEntry.Work;
 import dev.muster.sharding.testkit.simulation.RoutedNode;
 import dev.muster.sharding.testkit.simulation.SimulatedApplication;
 import dev.muster.sharding.testkit.simulation.SimulatedNode;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /** One of the two releases of the application. Accounts store their effects, and sessions keep them in memory. */
 @SuppressWarnings("SameNameButDifferent") // The releases must have the same wire names.
@@ -33,6 +35,12 @@ record LedgerRelease(Workload workload, boolean isNew, EntitySettings accounts, 
 
     static boolean isNewOn(RoutedNode node) {
         return of(node).isNew();
+    }
+
+    static RolloutGuard guardOf(RoutedNode node) {
+        return node.process()
+                .typeContextOf(isNewOn(node) ? NewAccount.class : Account.class)
+                .rollout();
     }
 
     @Override
@@ -54,33 +62,51 @@ record LedgerRelease(Workload workload, boolean isNew, EntitySettings accounts, 
 
         public record Padding(String text) implements Request<Account, Void> {}
 
+        public record Call(int id) implements Request<Account, Void> {}
+
+        public enum Style {
+            USUAL
+        }
+
         public sealed interface Event {}
 
-        public record Booked(int id) implements Event {}
+        public record Booked(int run, Style style) implements Event {}
 
         private final Handlers handlers;
 
         Account(Workload workload, SimulatedNode node) {
-            super(0);
+            super(HandlerRun.INITIAL_STATE);
             handlers = new Handlers(
                     workload,
                     node,
                     this::entity,
                     (stage, id) -> pipe(stage, result -> new Run(id), failure -> new Run(id)),
                     this::replyLater);
-            on(Run.class, run -> handlers.handle(run.id(), sent -> book(run.id(), sent)));
+            on(Run.class, run -> handle(run.id()));
             on(Padding.class, padding -> done());
+            onCall(Call.class, (call, key) -> handlers.callService(call.id(), key));
+            onReply(Call.class, (call, reply) -> handle(call.id()));
         }
 
-        private Effect<Void> book(int id, Handlers.@Nullable Outgoing sent) {
-            Persisted<Integer> write = persist(new Booked(id));
-            if (sent != null) {
-                EntityRef<Account> receiver =
-                        entity(Account.class, sent.message().recipient.id());
-                write.thenSend(receiver, new Run(sent.message().id));
-                sent.padding().forEach(text -> write.thenSend(receiver, new Padding(text)));
+        private Effect<Void> handle(int id) {
+            return handlers.handle(id, state(), this::done, this::store);
+        }
+
+        private Effect<Void> store(Handlers.Write write) {
+            HandlerRun run = write.run();
+            if (run.entry.work == Work.ERASE) {
+                return forget().thenRun(last -> handlers.onErased(run)).thenDone();
             }
-            return write.thenDone();
+            Persisted<Integer> persisted = persist(new Booked(run.position, Style.USUAL));
+            LedgerEntry outgoing = write.outgoing();
+            if (outgoing != null && outgoing.mode == Mode.CALL) {
+                persisted.thenCall(new Call(outgoing.id));
+            } else if (outgoing != null) {
+                EntityRef<Account> receiver = entity(Account.class, outgoing.recipient.id());
+                persisted.thenSend(receiver, new Run(outgoing.id));
+                write.padding().forEach(text -> persisted.thenSend(receiver, new Padding(text)));
+            }
+            return persisted.thenDone();
         }
 
         @Override
@@ -94,8 +120,8 @@ record LedgerRelease(Workload workload, boolean isNew, EntitySettings accounts, 
         }
 
         @Override
-        protected Integer apply(Integer count, Event event) {
-            return count + 1;
+        protected Integer apply(Integer lastRun, Event event) {
+            return event instanceof Booked booked ? booked.run() : lastRun;
         }
     }
 
@@ -105,41 +131,59 @@ record LedgerRelease(Workload workload, boolean isNew, EntitySettings accounts, 
 
         public record Padding(String text) implements Request<NewAccount, Void> {}
 
+        public record Call(int id) implements Request<NewAccount, Void> {}
+
         public record RunNew(int id) implements Request<NewAccount, Void> {}
+
+        public enum Style {
+            USUAL,
+            NOVEL
+        }
 
         public sealed interface Event {}
 
-        public record Booked(int id) implements Event {}
+        public record Booked(int run, Style style) implements Event {}
 
-        public record BookedNew(int id) implements Event {}
+        public record BookedNew(int run) implements Event {}
 
         private final Handlers handlers;
 
         NewAccount(Workload workload, SimulatedNode node) {
-            super(0);
+            super(HandlerRun.INITIAL_STATE);
             handlers = new Handlers(
                     workload,
                     node,
                     this::entity,
                     (stage, id) -> pipe(stage, result -> new Run(id), failure -> new Run(id)),
                     this::replyLater);
-            on(Run.class, run -> handlers.handle(run.id(), sent -> book(run.id(), sent)));
+            on(Run.class, run -> handle(run.id()));
+            on(RunNew.class, run -> handle(run.id()));
             on(Padding.class, padding -> done());
-            on(
-                    RunNew.class,
-                    run -> handlers.handle(
-                            run.id(), sent -> persist(new BookedNew(run.id())).thenDone()));
+            onCall(Call.class, (call, key) -> handlers.callService(call.id(), key));
+            onReply(Call.class, (call, reply) -> handle(call.id()));
         }
 
-        private Effect<Void> book(int id, Handlers.@Nullable Outgoing sent) {
-            Persisted<Integer> write = persist(new Booked(id));
-            if (sent != null) {
-                EntityRef<NewAccount> receiver =
-                        entity(NewAccount.class, sent.message().recipient.id());
-                write.thenSend(receiver, new Run(sent.message().id));
-                sent.padding().forEach(text -> write.thenSend(receiver, new Padding(text)));
+        private Effect<Void> handle(int id) {
+            return handlers.handle(id, state(), this::done, this::store);
+        }
+
+        private Effect<Void> store(Handlers.Write write) {
+            HandlerRun run = write.run();
+            if (run.entry.work == Work.ERASE) {
+                return forget().thenRun(last -> handlers.onErased(run)).thenDone();
             }
-            return write.thenDone();
+            Style style = run.entry.work == Work.NEW_CONSTANT ? Style.NOVEL : Style.USUAL;
+            Persisted<Integer> persisted =
+                    persist(run.hasNewEvent ? new BookedNew(run.position) : new Booked(run.position, style));
+            LedgerEntry outgoing = write.outgoing();
+            if (outgoing != null && outgoing.mode == Mode.CALL) {
+                persisted.thenCall(new Call(outgoing.id));
+            } else if (outgoing != null) {
+                EntityRef<NewAccount> receiver = entity(NewAccount.class, outgoing.recipient.id());
+                persisted.thenSend(receiver, new Run(outgoing.id));
+                write.padding().forEach(text -> persisted.thenSend(receiver, new Padding(text)));
+            }
+            return persisted.thenDone();
         }
 
         @Override
@@ -153,8 +197,8 @@ record LedgerRelease(Workload workload, boolean isNew, EntitySettings accounts, 
         }
 
         @Override
-        protected Integer apply(Integer count, Event event) {
-            return count + 1;
+        protected Integer apply(Integer lastRun, Event event) {
+            return event instanceof Booked booked ? booked.run() : lastRun;
         }
     }
 
@@ -170,7 +214,7 @@ record LedgerRelease(Workload workload, boolean isNew, EntitySettings accounts, 
                     this::entity,
                     (stage, id) -> pipe(stage, result -> new Run(id), failure -> new Run(id)),
                     this::replyLater);
-            on(Run.class, run -> handlers.handle(run.id(), sent -> done()));
+            on(Run.class, run -> handlers.handle(run.id(), HandlerRun.INITIAL_STATE, this::done, write -> done()));
         }
 
         @Override

@@ -42,6 +42,7 @@ class LedgerSimulationTest {
                     : runMuted(seed, PROFILE, counts, null);
             if (!violations.isEmpty()) {
                 failures.put(seed, violations.get(0));
+                LOG.info("Seed {} has failed: {}", seed, violations.get(0));
             }
         }
 
@@ -93,36 +94,43 @@ class LedgerSimulationTest {
 
     @Test
     void an_ask_between_stopping_entities_does_not_overtake_a_forwarded_tell() {
-        assertThat(runMuted(782, Profile.FULL, new EnumMap<>(RarePath.class), null))
-                .isEmpty();
+        assertThat(runPinned(782, Profile.OUTBOXES)).isEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(ints = {1948, 5240})
     void requests_stay_in_order_if_their_next_owner_is_gone_before_they_are_sent(int seed) {
-        assertThat(runMuted(seed, Profile.FULL, new EnumMap<>(RarePath.class), null))
-                .isEmpty();
+        assertThat(runPinned(seed, Profile.OUTBOXES)).isEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(ints = {4633, 4836})
-    void a_tell_that_cannot_run_again_outlasts_a_failure_of_the_wake_up_schedule(int seed) {
-        assertThat(runMuted(seed, Profile.FULL, new EnumMap<>(RarePath.class), null))
-                .isEmpty();
+    void a_tell_outlasts_a_failure_of_the_wake_up_schedule(int seed) {
+        assertThat(runPinned(seed, Profile.OUTBOXES)).isEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(ints = {1865, 4969})
     void an_outage_can_exhaust_the_stop_budget_of_the_last_node_after_it_has_ended(int seed) {
-        assertThat(runMuted(seed, Profile.FULL, new EnumMap<>(RarePath.class), null))
-                .isEmpty();
+        assertThat(runPinned(seed, Profile.OUTBOXES)).isEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(ints = {110, 440, 1836})
     void a_tell_that_waits_for_a_rollout_does_not_stall_the_entities_that_ask_its_recipient(int seed) {
-        assertThat(runMuted(seed, Profile.FULL, new EnumMap<>(RarePath.class), null))
-                .isEmpty();
+        assertThat(runPinned(seed, Profile.OUTBOXES)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {538, 717})
+    void asks_stay_in_order_while_their_shard_moves_to_the_release_that_can_read_their_entity(int seed) {
+        assertThat(runPinned(seed, Profile.FULL)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {392, 812})
+    void a_tell_whose_write_was_never_sent_moves_with_its_shard(int seed) {
+        assertThat(runPinned(seed, Profile.FULL)).isEmpty();
     }
 
     @Test
@@ -133,7 +141,11 @@ class LedgerSimulationTest {
     }
 
     private static List<String> runPinned(int seed) {
-        return runMuted(seed, Profile.BASIC, new EnumMap<>(RarePath.class), null);
+        return runPinned(seed, Profile.BASIC);
+    }
+
+    private static List<String> runPinned(int seed, Profile profile) {
+        return runMuted(seed, profile, new EnumMap<>(RarePath.class), null);
     }
 
     private static List<String> logOf(int seed) {

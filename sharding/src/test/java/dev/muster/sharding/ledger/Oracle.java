@@ -11,13 +11,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Checks that each accepted request took effect exactly once and in order, or that its caller got a truthful failure. A
  * request may be missing only after a dead process, a write of unknown outcome or an exhausted stop budget, and that cause
- * must have hit this request. Only an ask that writes nothing may pass a waiting tell.
+ * must have hit this request.
  */
 final class Oracle {
     /** The part of a leave's budget in which it must keep working. It does not come from the code that is checked. */
@@ -42,11 +41,22 @@ final class Oracle {
         if (entry.hasCaller()) {
             return !entry.isAnswered && entry.origin.node().isRunning();
         }
-        return isMissing(entry) && findCauseOfLoss(entry) == null;
+        boolean isUncalled = entry.mode == Mode.CALL && entry.callKey == null && !entry.isDiscarded();
+        return isUncalled || (isMissing(entry) && findCauseOfLoss(entry) == null);
     }
 
-    private static boolean isMissing(LedgerEntry entry) {
-        return !entry.hasCaller() && entry.effects == 0 && entry.failure == null && !entry.isDiscarded();
+    private boolean isMissing(LedgerEntry entry) {
+        return !entry.hasCaller()
+                && entry.effects == 0
+                && entry.failure == null
+                && !entry.isDiscarded()
+                && !isResultForErasedEntity(entry);
+    }
+
+    /** An erasure removes the entity that has started a pipe or a call, so there is no handler left for the result. */
+    private boolean isResultForErasedEntity(LedgerEntry entry) {
+        return (entry.mode == Mode.PIPE_RESULT || entry.mode == Mode.CALL)
+                && ledger.historyOf(entry.recipient).isErasedSince(entry.parentRun);
     }
 
     void check() {
@@ -56,10 +66,12 @@ final class Oracle {
         checkAvailability();
     }
 
-    /** A failure may be truthful and still needless. Joins and leaves alone must not fail the asks of a node that
-     * stays, except that a write must not pass a tell that waits for a rollout. */
+    /**
+     * A failure may be truthful and still needless. Joins, leaves and erasures alone must not fail the asks of a node that
+     * stays, and a rollout may fail only those to an entity that needs one of the releases.
+     */
     private void checkAvailability() {
-        if (!isAnyUnderWay(
+        if (!ledger.isAnyUnderWay(
                 0,
                 Long.MAX_VALUE,
                 RarePath.STORE_OUTAGE,
@@ -76,46 +88,44 @@ final class Oracle {
                             && entry.mode != Mode.REUSED_KEY
                             && entry.origin.node().isStaying()
                             && entry.failure != null)
-                    .forEach(entry -> require(
-                            entry.hasCaller() && (isBehindWaitingTell(entry) || isUnsent(entry)),
+                    .forEach(entry -> ledger.require(
+                            entry.hasCaller() && needsRelease(entry.recipient, entry.endedNanos),
                             "A request failed without a disturbance",
                             entry));
         }
     }
 
-    private boolean isBehindWaitingTell(LedgerEntry ask) {
-        return isTellWaitingForRollout(ask.recipient, ask.sentNanos, ask.endedNanos);
-    }
-
-    /** An ask leaves with the commit of its handler, so it times out unsent if that write is postponed. */
-    private static boolean isUnsent(LedgerEntry ask) {
-        return ask.mode == Mode.ASK && ask.isDiscarded() && ask.runs == 0;
+    /** Returns whether an entity has been sent a request in a rollout that only one of the releases can serve. */
+    private boolean needsRelease(EntityName entity, long atNanos) {
+        return ledger.isAnyUnderWay(0, atNanos, RarePath.ROLLOUT)
+                && ledger.entries().stream()
+                        .anyMatch(other -> other.work.needsNewRelease()
+                                && other.recipient.equals(entity)
+                                && other.sentNanos <= Math.min(atNanos, ledger.rolloutEndNanos()));
     }
 
     private void checkOutcome(LedgerEntry entry) {
-        require(entry.effects <= 1, "A request took effect more than once", entry);
-        require(
+        ledger.require(entry.effects <= 1, "A request took effect more than once", entry);
+        ledger.require(
                 !isOpen(entry),
-                entry.hasCaller()
-                        ? "An ask never ended"
-                        : entry.isPipeResult() ? "A pipe has not ended" : "A tell is missing without a cause",
+                entry.hasCaller() ? "An ask never ended" : "A request is missing without a cause",
                 entry);
-        require(
-                entry.effects == 0 || entry.hasCaller() || entry.isPipeResult() || !entry.isDiscarded(),
-                "A handler without an effect has sent a tell",
+        ledger.require(
+                entry.effects == 0 || entry.hasCaller() || entry.mode == Mode.PIPE_RESULT || !entry.isDiscarded(),
+                "A handler without an effect has sent a request",
                 entry);
         RequestOutcome outcome = entry.isAnswered
                 ? RequestOutcome.APPLIED
                 : entry.failure == null ? RequestOutcome.UNKNOWN : entry.failure.outcome();
-        require(
+        ledger.require(
                 outcome != RequestOutcome.APPLIED || entry.effects > 0 || entry.work == Work.DEFER,
                 "A confirmed request had no effect",
                 entry);
-        require(
-                entry.mode != Mode.REUSED_KEY || (entry.runs == 0 && !entry.isAnswered),
+        ledger.require(
+                entry.mode != Mode.REUSED_KEY || (entry.runs.isEmpty() && !entry.isAnswered),
                 "A used key was accepted",
                 entry);
-        require(
+        ledger.require(
                 outcome != RequestOutcome.NOT_APPLIED || entry.effects == 0 || entry.isRedelivered,
                 "A refused request took effect",
                 entry);
@@ -133,20 +143,19 @@ final class Oracle {
         ledger.countIf(
                 entry.mode == Mode.TELL
                         && entry.effects == 1
-                        && entry.handledNanos - entry.sentNanos > TimeUnit.SECONDS.toNanos(5),
+                        && entry.lastRun().nanos - entry.sentNanos > TimeUnit.SECONDS.toNanos(5),
                 RarePath.TELL_WAITED_OVER_FIVE_SECONDS);
+        ledger.countIf(
+                entry.mode == Mode.CALL && entry.effects == 0 && isResultForErasedEntity(entry),
+                RarePath.CALL_OUTLIVED_ERASURE);
     }
 
     private @Nullable RarePath findCauseOfLoss(LedgerEntry entry) {
-        if (entry.mode == Mode.OUTBOX_MESSAGE) {
+        if (entry.isInOutbox()) {
             return null;
         }
-        LedgerEntry parent = entry.origin.parent();
-        if (entry.hasUnclearWrite || (parent != null && parent.hasUnclearWrite)) {
+        if (entry.hasUnclearWrite() || (entry.parentRun != null && entry.parentRun.hasUnclearWrite)) {
             return RarePath.MISSING_AFTER_UNCLEAR_WRITE;
-        }
-        if (entry.work == Work.NEW_FEATURE && hasOutlivedItsRelease(entry)) {
-            return RarePath.MISSING_AFTER_LAST_PROCESS_OF_RELEASE;
         }
         RoutedNode holder = ledger.custody().lastHolderOf(entry);
         if (holder.hasCrashed()) {
@@ -155,13 +164,7 @@ final class Oracle {
         return hasExhaustedBudget(holder) ? RarePath.MISSING_AFTER_EXHAUSTED_BUDGET : null;
     }
 
-    /** Only a process of the new release can read such a tell. All are dead, its sender's too, and none will start. */
-    private boolean hasOutlivedItsRelease(LedgerEntry tell) {
-        return isAnyUnderWay(tell.sentNanos, Long.MAX_VALUE, RarePath.ROLLBACK)
-                && nodes.stream().noneMatch(node -> node.isRunning() && LedgerRelease.isNewOn(node));
-    }
-
-    private static boolean hasExhaustedBudget(RoutedNode node) {
+    static boolean hasExhaustedBudget(RoutedNode node) {
         return node.leaveTime().compareTo(WORKING_BUDGET) >= 0;
     }
 
@@ -171,16 +174,18 @@ final class Oracle {
             ledger.count(RarePath.EXHAUSTED_BUDGET);
             long endNanos = node.leaveStartNanos() + WORKING_BUDGET.toNanos();
             boolean hasNoSuccessor =
-                    isAnyUnderWay(node.leaveStartNanos(), endNanos, RarePath.FULL_STOP, RarePath.LAST_NODE_STOP);
-            boolean hasUnrunnableTell = isAnyUnderWay(0, endNanos, RarePath.FULL_STOP_IN_ROLLOUT)
+                    ledger.isAnyUnderWay(node.leaveStartNanos(), endNanos, RarePath.FULL_STOP, RarePath.LAST_NODE_STOP);
+            boolean hasUnrunnableTell = ledger.isAnyUnderWay(0, endNanos, RarePath.FULL_STOP_IN_ROLLOUT)
                     && endNanos < ledger.rolloutEndNanos()
-                    && ledger.entries().stream().anyMatch(entry -> entry.work == Work.NEW_FEATURE && isMissing(entry));
-            require(
+                    && ledger.entries().stream()
+                            .anyMatch(entry -> isMissing(entry) && needsRelease(entry.recipient, endNanos));
+            ledger.require(
                     hasUnrunnableTell
-                            || isAnyUnderWay(endNanos, endNanos, RarePath.LONG_PASSIVATION)
+                            || ledger.isAnyUnderWay(endNanos, endNanos, RarePath.LONG_PASSIVATION)
                             || (hasNoSuccessor
-                                    && (isAnyUnderWay(endNanos - STORE_RETRY_NANOS, endNanos, RarePath.STORE_OUTAGE)
-                                            || isAnyUnderWay(endNanos, endNanos, RarePath.ENDLESS_LOOP)
+                                    && (ledger.isAnyUnderWay(
+                                                    endNanos - STORE_RETRY_NANOS, endNanos, RarePath.STORE_OUTAGE)
+                                            || ledger.isAnyUnderWay(endNanos, endNanos, RarePath.ENDLESS_LOOP)
                                             || isPipeDelayedByOutage(node, endNanos))),
                     "A leave used up its budget without a cause",
                     node);
@@ -190,50 +195,42 @@ final class Oracle {
     /** Returns whether a slow pipe is still running on a leaving node, because the store has kept its tell waiting. */
     private boolean isPipeDelayedByOutage(RoutedNode node, long atNanos) {
         return ledger.entries().stream()
-                .filter(pipe -> pipe.mode == Mode.LONG_PIPE_RESULT && pipe.origin.node() == node)
-                .filter(pipe -> pipe.sentNanos <= atNanos && pipe.handledNanos >= atNanos)
-                .anyMatch(pipe ->
-                        isAnyUnderWay(pipe.sentNanos - STORE_RETRY_NANOS, pipe.sentNanos, RarePath.STORE_OUTAGE));
+                .filter(pipe -> pipe.mode == Mode.PIPE_RESULT && pipe.origin.node() == node)
+                .filter(pipe -> pipe.sentNanos <= atNanos && !pipe.runs.isEmpty() && pipe.lastRun().nanos >= atNanos)
+                .anyMatch(pipe -> ledger.isAnyUnderWay(
+                        pipe.sentNanos - STORE_RETRY_NANOS, pipe.sentNanos, RarePath.STORE_OUTAGE));
     }
 
-    private boolean isAnyUnderWay(long fromNanos, long toNanos, RarePath... kinds) {
-        return Stream.of(kinds)
-                .anyMatch(kind ->
-                        ledger.incidents(kind, fromNanos, toNanos).findAny().isPresent());
-    }
-
-    /** A keyed ask is a series of attempts, so it has no place in the order. Outbox messages have their own. */
+    /** Plain requests, keyed asks and outbox messages each keep the order in which one sender has sent them. */
     private void checkOrder() {
         Map<List<Object>, List<LedgerEntry>> byPair = new HashMap<>();
         for (LedgerEntry later : ledger.entries()) {
-            if (later.effects == 1 && later.mode != Mode.KEYED_ASK && !later.isPipeResult()) {
+            if (later.effects == 1 && hasPlaceInOrder(later)) {
+                Mode kind = later.mode == Mode.KEYED_ASK || later.isInOutbox() ? later.mode : Mode.TELL;
                 List<LedgerEntry> handled = byPair.computeIfAbsent(
-                        List.of(later.origin.sender(), later.recipient, later.mode == Mode.OUTBOX_MESSAGE),
-                        first -> new ArrayList<>());
+                        List.of(later.origin.sender(), later.recipient, kind), first -> new ArrayList<>());
                 int index = handled.size();
-                for (; index > 0 && handled.get(index - 1).position > later.position; index--) {
-                    LedgerEntry earlier = handled.get(index - 1);
-                    ledger.violations().add("A request was overtaken: " + earlier + " by " + later);
+                for (; index > 0 && handled.get(index - 1).lastRun().position > later.lastRun().position; index--) {
+                    ledger.violations().add("A request was overtaken: " + handled.get(index - 1) + " by " + later);
                 }
                 handled.add(index, later);
+                ledger.countIf(
+                        kind == Mode.KEYED_ASK && index > 0 && isPipelined(handled.get(index - 1), later),
+                        RarePath.KEYS_IN_ORDER_AFTER_WAIT);
             }
         }
     }
 
-    /** Returns whether a tell that needs the new release was accepted, and had not run, at some time in a period. */
-    private boolean isTellWaitingForRollout(EntityName recipient, long fromNanos, long toNanos) {
-        return ledger.entries().stream()
-                .anyMatch(tell -> tell.work == Work.NEW_FEATURE
-                        && tell.mode == Mode.TELL
-                        && tell.failure == null
-                        && tell.recipient.equals(recipient)
-                        && tell.sentNanos <= Math.min(toNanos, ledger.rolloutEndNanos())
-                        && (tell.effects == 0 || tell.handledNanos >= fromNanos));
+    private static boolean isPipelined(LedgerEntry earlier, LedgerEntry later) {
+        return earlier.lastRun().nanos - later.sentNanos > TimeUnit.SECONDS.toNanos(1);
     }
 
-    private void require(boolean holds, String violation, Object subject) {
-        if (!holds) {
-            ledger.violations().add(violation + ": " + subject);
-        }
+    /** A keyed ask that may have run is sent again in any case, so only one that was waiting or refused has a place. */
+    private boolean hasPlaceInOrder(LedgerEntry entry) {
+        return switch (entry.mode) {
+            case PIPE_RESULT, CALL -> false;
+            case KEYED_ASK -> !entry.isRedelivered && !entry.hasUnclearWrite() && !entry.mayHaveTimedOut;
+            default -> true;
+        };
     }
 }

@@ -45,12 +45,15 @@ final class Workload {
     private boolean isLooping;
     private boolean isBlocked;
     private boolean isLeaseExpiryDue;
+    private boolean isReleaseFinal = true;
     private int nextBlockMillis;
 
     /** What a run may draw. A pinned seed needs the draws with which it was found. */
     enum Profile {
         BASIC,
         /** Adds redelivered batches, reused keys, slower pipes, full outboxes and failing receivers. */
+        OUTBOXES,
+        /** Adds data in fields, erasures, stored calls, pipelined keys, and new writes for old requests. */
         FULL
     }
 
@@ -69,11 +72,19 @@ final class Workload {
         cluster = started;
         scheduler = cluster.simulation().scheduler();
         random = scheduler.random();
-        Stream.of(Work.PLAIN, Work.NEW_FEATURE, Work.TELL, Work.ASK, Work.AWAIT, Work.PIPE, Work.DEFER)
+        Stream.of(Work.PLAIN, Work.NEW_REQUEST, Work.TELL, Work.ASK, Work.AWAIT, Work.PIPE, Work.DEFER)
                 .filter(work -> random.nextInt(3) != 0)
                 .forEach(works::add);
-        if (profile == Profile.FULL) {
+        if (profile != Profile.BASIC) {
             drawStoredWork();
+        }
+        if (profile == Profile.FULL) {
+            Stream.of(Work.COLLECT, Work.CALL, Work.ERASE, Work.NEW_EVENT, Work.NEW_CONSTANT)
+                    .filter(work -> random.nextInt(3) == 0)
+                    .forEach(works::add);
+            if (random.nextInt(3) == 0) {
+                fromAnyNodeLater(this::pipelineKeys);
+            }
         }
         sendSteadily();
     }
@@ -87,6 +98,25 @@ final class Workload {
         }
         if (random.nextInt(25) == 0) {
             fromAnyNodeLater(this::fillOutbox);
+        }
+    }
+
+    /** Sends keyed asks to one account without waiting for their replies, and does so again later. */
+    private void pipelineKeys(RoutedNode node) {
+        sendKeys(node, drawAccount(), random.nextInt(4, 16));
+        if (random.nextInt(3) != 0) {
+            fromAnyNodeLater(this::pipelineKeys);
+        }
+    }
+
+    private void sendKeys(RoutedNode node, EntityName account, int count) {
+        if (count > 0 && node.isServing()) {
+            Work work = draw(works);
+            boolean fits =
+                    work == Work.SEND || work == Work.CALL || work == Work.NEW_EVENT || work == Work.NEW_CONSTANT;
+            sendFrom(node, account, Mode.KEYED_ASK, fits ? work : Work.PLAIN);
+            cluster.afterMillis(
+                    random.nextBoolean() ? 0 : random.nextInt(200), () -> sendKeys(node, account, count - 1));
         }
     }
 
@@ -144,10 +174,22 @@ final class Workload {
         for (int left = random.nextInt(2, 10); left > 0; left--) {
             sendFrom(node, account, Mode.TELL, left % 2 == 0 ? Work.SEND : Work.PLAIN);
         }
+        if (profile == Profile.FULL) {
+            sendKeys(node, account, random.nextInt(10));
+        }
     }
 
     int maxPipeMillis() {
-        return profile == Profile.FULL ? 20_000 : 4500;
+        return profile == Profile.BASIC ? 4500 : 20_000;
+    }
+
+    Work drawWorkOfMessage() {
+        return works.contains(Work.ERASE) && random.nextInt(6) == 0 ? Work.ERASE : Work.PLAIN;
+    }
+
+    /** No process could ever read a tell whose class is withdrawn with its release, so such requests become asks. */
+    void expectRollback() {
+        isReleaseFinal = false;
     }
 
     void stop() {
@@ -179,20 +221,20 @@ final class Workload {
 
     private void sendAny(RoutedNode node) {
         Work work = draw(works);
-        if (work == Work.NEW_FEATURE && !LedgerRelease.isNewOn(node)) {
+        if (work == Work.NEW_REQUEST && !LedgerRelease.isNewOn(node)) {
             work = Work.PLAIN;
         }
         EntityName recipient = switch (work) {
-            case NEW_FEATURE, SEND -> drawAccount();
+            case NEW_REQUEST, NEW_EVENT, NEW_CONSTANT, SEND, COLLECT, CALL, ERASE -> drawAccount();
             // With group commit, a handler must not await.
             case AWAIT ->
                 draw(ENTITIES.subList(
                         0, LedgerRelease.of(node).accounts().groupCommit() ? SESSIONS : ENTITIES.size() - 1));
             default -> drawEntity();
         };
-        Mode mode = work == Work.DEFER || random.nextInt(3) == 0 ? Mode.ASK : Mode.TELL;
-        boolean storesEffect =
-                recipient.type().equals(LedgerRelease.ACCOUNT) && work != Work.PIPE && work != Work.DEFER;
+        boolean mustAsk = work == Work.DEFER || (work == Work.NEW_REQUEST && !isReleaseFinal);
+        Mode mode = mustAsk || random.nextInt(3) == 0 ? Mode.ASK : Mode.TELL;
+        boolean storesEffect = recipient.type().equals(LedgerRelease.ACCOUNT) && work.isStored();
         sendFrom(node, recipient, storesEffect && random.nextInt(8) == 0 ? Mode.KEYED_ASK : mode, work);
     }
 
@@ -231,7 +273,7 @@ final class Workload {
         }
         return send(
                 from.entity(NewAccount.class, id),
-                entry.work == Work.NEW_FEATURE ? new NewAccount.RunNew(entry.id) : new NewAccount.Run(entry.id),
+                entry.work == Work.NEW_REQUEST ? new NewAccount.RunNew(entry.id) : new NewAccount.Run(entry.id),
                 entry);
     }
 

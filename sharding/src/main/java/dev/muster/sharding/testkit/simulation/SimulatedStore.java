@@ -42,6 +42,7 @@ public final class SimulatedStore {
     private final List<ChangeListener> changeListeners = new ArrayList<>();
     private final InMemoryStore memory;
     private BiConsumer<List<JournalEntry>, CompletableFuture<?>> appendListener = (entries, response) -> {};
+    private Consumer<EntityName> failedCommitListener = entity -> {};
     private Duration slowdown = Duration.ZERO;
     private boolean isDown;
 
@@ -135,6 +136,11 @@ public final class SimulatedStore {
         appendListener = listener;
     }
 
+    /** Sets an action that receives an entity when a step of its write or its erasure fails. */
+    public void setFailedCommitListener(Consumer<EntityName> listener) {
+        failedCommitListener = listener;
+    }
+
     CompletableFuture<?> append(String persistenceId, Journal writer, List<JournalEntry> entries) {
         CompletableFuture<?> response =
                 start(Access.COMMIT, persistenceId, () -> commitEntries(persistenceId, writer, entries));
@@ -192,6 +198,12 @@ public final class SimulatedStore {
     <T> CompletableFuture<T> start(Access access, String persistenceId, Supplier<CompletableFuture<T>> operation) {
         CompletableFuture<T> response = new CompletableFuture<>();
         String participant = participantOf(persistenceId);
+        Consumer<Throwable> fail = failure -> {
+            if ((access == Access.COMMIT || isAuxiliary(persistenceId)) && !isShardData(persistenceId)) {
+                failedCommitListener.accept(entityOf(persistenceId));
+            }
+            response.completeExceptionally(failure);
+        };
         Runnable arrival = () -> {
             try {
                 T result = execute(access, persistenceId, participant, operation);
@@ -199,11 +211,11 @@ public final class SimulatedStore {
                     if (!isDown) {
                         response.complete(result);
                     } else {
-                        response.completeExceptionally(injectedFailure("the connection was closed"));
+                        fail.accept(injectedFailure("the connection was closed"));
                     }
                 });
             } catch (IllegalStateException | NoSuchElementException failure) {
-                respond(participant, () -> response.completeExceptionally(failure));
+                respond(participant, () -> fail.accept(failure));
             }
         };
         cluster.latencies().transmit("a store request of " + participant, participant, () -> {

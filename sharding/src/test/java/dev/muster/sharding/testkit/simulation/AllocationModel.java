@@ -33,6 +33,8 @@ final class AllocationModel {
     private static final class Shard {
         final int number;
         final List<Object> buffered = new ArrayList<>();
+        /** The releases that have asked for it to be moved, for as long as they have a host. */
+        final List<SimulatedApplication> avoidedReleases = new ArrayList<>();
 
         @Nullable
         RoutedNode home;
@@ -68,6 +70,9 @@ final class AllocationModel {
     void onRegionEnded(RoutedNode node) {
         regions.remove(node);
         draining.remove(node);
+        List<SimulatedApplication> releases =
+                regions.keySet().stream().map(AllocationModel::releaseOf).toList();
+        shards.forEach(shard -> shard.avoidedReleases.retainAll(releases));
         shardsOf(node).forEach(this::reallocate);
     }
 
@@ -75,16 +80,38 @@ final class AllocationModel {
         return shards.stream().filter(shard -> shard.home == node).toList();
     }
 
-    private Optional<RoutedNode> findEmptiest(@Nullable RoutedNode formerHome) {
+    /** Records that a node's release cannot serve an entity of a shard, as {@code UnreadShardTable} does. */
+    void onUnread(int shard, RoutedNode node) {
+        List<SimulatedApplication> avoided = shards.get(shard).avoidedReleases;
+        if (regions.containsKey(node) && !avoided.contains(releaseOf(node))) {
+            avoided.add(releaseOf(node));
+        }
+    }
+
+    private static SimulatedApplication releaseOf(RoutedNode node) {
+        return node.process().application();
+    }
+
+    /** Returns the hosts that a shard is limited to, or none if it may run on any. */
+    private List<RoutedNode> findReaders(Shard shard) {
         return regions.keySet().stream()
-                .filter(node -> !draining.contains(node))
+                .filter(node -> !shard.avoidedReleases.isEmpty()
+                        && !draining.contains(node)
+                        && !shard.avoidedReleases.contains(releaseOf(node)))
+                .toList();
+    }
+
+    private Optional<RoutedNode> findEmptiest(Shard shard, @Nullable RoutedNode formerHome) {
+        List<RoutedNode> readers = findReaders(shard);
+        return regions.keySet().stream()
+                .filter(node -> !draining.contains(node) && (readers.isEmpty() || readers.contains(node)))
                 .min(Comparator.comparing(node ->
                         node == formerHome ? Integer.MAX_VALUE : shardsOf(node).size()));
     }
 
     private void route(Shard shard, Object message) {
         if (shard.home == null) {
-            shard.home = findEmptiest(null).orElse(null);
+            shard.home = findEmptiest(shard, null).orElse(null);
         }
         if (shard.isMoving) {
             shard.buffered.add(message);
@@ -98,7 +125,7 @@ final class AllocationModel {
     }
 
     private void reallocate(Shard shard) {
-        shard.home = findEmptiest(shard.home).orElse(null);
+        shard.home = findEmptiest(shard, shard.home).orElse(null);
         shard.isMoving = false;
         route(shard, RoutingAccess.startMessage(shard.number));
         shard.buffered.forEach(message -> route(shard, message));
@@ -126,9 +153,13 @@ final class AllocationModel {
     /** Evens out the shards, and sometimes moves one anyway, as balancing by load does. */
     private void rebalance() {
         cluster.afterMillis(cluster.random().nextInt(100, 800), this::rebalance);
+        if (shards.stream().anyMatch(shard -> !findReaders(shard).isEmpty())) {
+            moveToReaders();
+            return;
+        }
         Shard shard = shards.get(cluster.random().nextInt(shards.size()));
         RoutedNode home = shard.home;
-        RoutedNode target = findEmptiest(home).orElse(home);
+        RoutedNode target = findEmptiest(shard, home).orElse(home);
         if (home == null
                 || home == target
                 || shard.isMoving
@@ -147,6 +178,15 @@ final class AllocationModel {
                 RoutingAccess.CONTROL_ACTOR,
                 new ControlMessage.PrepareHandOff(typeName, List.of(shard.number), 1),
                 replyTo);
+    }
+
+    private void moveToReaders() {
+        for (Shard shard : shards) {
+            List<RoutedNode> readers = findReaders(shard);
+            if (shard.home != null && !readers.isEmpty() && !readers.contains(shard.home)) {
+                handOff(shard, shard.home);
+            }
+        }
     }
 
     /** The parent of a node's owner actors. One that has stopped by itself starts again with the next message. */

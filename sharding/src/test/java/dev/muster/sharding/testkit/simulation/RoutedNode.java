@@ -1,5 +1,6 @@
 package dev.muster.sharding.testkit.simulation;
 
+import dev.muster.entityapi.protocol.RolloutGuard;
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.ShardingSettings;
 import dev.muster.sharding.cluster.handoff.LeaveView;
@@ -290,6 +291,13 @@ public final class RoutedNode implements ClusterAccess, NodeEndpoint {
         RoutingAccess.attachRegion(
                 region,
                 cluster.allocationOf(region.protocol().name()).startRegion(this, RoutingAccess.ownerProps(region)));
+        String typeName = region.protocol().name();
+        RolloutGuard rollout = region.typeContext().rollout();
+        rollout.unreadValues().setOnEntityStopped(entityId -> {
+            if (rollout.hasOtherMembers()) {
+                cluster.allocationOf(typeName).onUnread(RoutingAccess.shardOf(region, entityId), this);
+            }
+        });
     }
 
     /** The only thread cannot block, so the region's model waits instead. */
