@@ -62,7 +62,7 @@ class TwoReleasesTest {
         record Favourite() implements Request<OldTill, Coin> {}
 
         OldTill() {
-            on(Pay.class, pay -> reply("old " + pay.amount() + " " + pay.coin()));
+            onQuery(Pay.class, pay -> reply("old " + pay.amount() + " " + pay.coin()));
             on(Favourite.class, asked -> reply(Coin.EURO));
         }
     }
@@ -147,7 +147,7 @@ class TwoReleasesTest {
                             .toCompletableFuture()
                             .join());
 
-            assertThat(log.containing("muster.keep-rollback is off"))
+            assertThat(log.containing("until the rollout has ended"))
                     .singleElement()
                     .asString()
                     .contains("Till has no request [Refund]");
@@ -179,7 +179,7 @@ class TwoReleasesTest {
                         .isInstanceOf(NotOwner.class)
                         .withMessageMatching(
                                 "Till \\[t] cannot do this yet: Till has no request \\[Refund]; probably a new release is being rolled out; "
-                                        + "nothing was stored, retry later"));
+                                        + "nothing was stored, ask again later"));
 
         patiently().until(() -> {
             till.tell(new NewTill.Refund(2));
@@ -205,7 +205,7 @@ class TwoReleasesTest {
                         sender.entity(NewTill.class, id).tell(new NewTill.Refund(number));
                         accepted.add(id + " " + number);
                         if (number % 20 == 0) {
-                            assertThat(ask(sender.entity(NewTill.class, id), pay))
+                            assertThat(ask(sender.entity(NewTill.class, "t0"), pay))
                                     .succeedsWithin(1, TimeUnit.MINUTES);
                         }
                     }

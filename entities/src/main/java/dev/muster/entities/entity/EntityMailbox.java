@@ -137,10 +137,9 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
     }
 
     /**
-     * Holds an ask or a tell that needs another release, for as long as a rollout is in progress. A tell holds up its
-     * entity, so its shard is moved to that release.
+     * Holds an ask or a tell that needs another release, for as long as a rollout is in progress.
      *
-     * @param isOver returns whether this release can handle the request now
+     * @param isOver returns whether this release can handle the request now; it is called on each tick
      */
     final void awaitRelease(RequestDelivery delivery, RuntimeException reason, BooleanSupplier isOver) {
         InputQueue queue = getOrCreateQueue();
@@ -149,17 +148,10 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
             rejector.rejectForRelease(delivery, reason);
         } else if (delivery.isTell()) {
             rejector.logPostponedTell(delivery, reason);
-            block(delivery, new Blocker(RequestObstacle.TELL_NEEDS_RELEASE, "a tell needs another release", () -> {
-                entities().typeContext().rollout().unreadValues().requestMove(id); // A request can be lost.
-                return isOver.getAsBoolean() || !queue.isInRollout();
-            }));
+            block(delivery, new Blocker(RequestObstacle.TELL_NEEDS_RELEASE, "a tell needs another release",
+                    () -> isOver.getAsBoolean() || !queue.isInRollout()));
         } else {
-            block(
-                    delivery,
-                    new Blocker(
-                            RequestObstacle.ASK_NEEDS_RELEASE,
-                            rejector.reportWaitForRelease(delivery, reason),
-                            isOver));
+            block(delivery, new Blocker(RequestObstacle.ASK_NEEDS_RELEASE, rejector.reportWaitForRelease(delivery, reason), isOver));
         }
     }
 

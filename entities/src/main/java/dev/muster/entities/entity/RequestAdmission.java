@@ -1,5 +1,7 @@
 package dev.muster.entities.entity;
 
+import java.util.function.BooleanSupplier;
+import dev.muster.entityapi.protocol.RolloutGuard;
 import dev.muster.entities.behavior.BehaviorOutput;
 import dev.muster.entities.behavior.DeliveryTracker;
 import dev.muster.entities.behavior.ProcessState;
@@ -144,11 +146,22 @@ public final class RequestAdmission {
         }
     }
 
-    /** This release will never read the request, so it waits until its shard moves or the other release has gone. */
+    /**
+     * This release will never read the request, so it waits until its shard moves or the other release has gone. A tell holds
+     * up its entity, so it asks for that move, and keeps asking because such a request can be lost.
+     */
     private static void awaitRelease(
             RequestDelivery delivery, ReleaseMismatchException reason, EntityInstance instance) {
         if (!tryDeferBehindGroup(delivery, instance)) {
-            instance.mailbox().awaitRelease(delivery, reason, () -> false);
+            RolloutGuard rollout = instance.typeContext().rollout();
+            BooleanSupplier askToMove = () -> {
+                if (delivery.isTell()) {
+                    rollout.requestMoveToNewRelease(delivery.entityId());
+                }
+                return false;
+            };
+            boolean unused = askToMove.getAsBoolean();
+            instance.mailbox().awaitRelease(delivery, reason, askToMove);
         }
     }
 

@@ -231,8 +231,7 @@ final class TurnRunner {
     }
 
     /**
-     * Fails an attempt whose write another release could not read, and keeps its input for an instance that starts after
-     * the rollout or on the other release. Returns false if the input has to fail too.
+     * Fails an attempt whose write another release could not read, and keeps its input for a later instance. Returns false if the input has to fail too.
      */
     private boolean tryAwaitRelease(Turn turn, ReleaseMismatchException mismatch) {
         RolloutGuard rollout = instance.typeContext().rollout();

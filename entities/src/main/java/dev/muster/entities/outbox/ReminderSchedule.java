@@ -90,7 +90,7 @@ final class ReminderSchedule {
                     due.name(),
                     RequestRejector.describeFailure(unreadable));
             if (unreadable instanceof ReleaseMismatchException) {
-                instance.typeContext().rollout().unreadValues().requestMove(mailbox.entityId());
+                instance.typeContext().rollout().requestMoveToNewRelease(mailbox.entityId());
             }
             postpone(due, UNREADABLE_RETRY_DELAY, unreadable);
             return;

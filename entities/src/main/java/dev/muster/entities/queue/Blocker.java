@@ -24,6 +24,10 @@ public record Blocker(
         this(obstacle, reason, isOver, null);
     }
 
+    Blocker as(RequestObstacle other) {
+        return new Blocker(other, reason, isOver, receiverWait);
+    }
+
     public static Blocker forReceiver(ReceiverWait wait) {
         return new Blocker(RequestObstacle.RECEIVER, "the receiver of its tells has no room", wait::hasRoom, wait);
     }

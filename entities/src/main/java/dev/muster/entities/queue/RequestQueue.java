@@ -299,7 +299,9 @@ public class RequestQueue<I extends RequestQueue.Input> {
         Held<I> line = held;
         RequestDelivery request = Objects.requireNonNull(input.request());
         boolean awaitsRelease = blocker.obstacle() == RequestObstacle.ASK_NEEDS_RELEASE;
-        if (!awaitsRelease && obstacle() == RequestObstacle.ASK_NEEDS_RELEASE) {
+        boolean followsAsks = obstacle() == RequestObstacle.ASK_NEEDS_RELEASE;
+        boolean awaitsWithAsks = followsAsks && blocker.obstacle() == RequestObstacle.TELL_NEEDS_RELEASE;
+        if (followsAsks && !awaitsRelease && !awaitsWithAsks) {
             overtake(line, entry -> true);
         }
         Entry<I> entry = isRunning(request) ? line.running : add(line, input, kindOf(line, request, false));
@@ -308,8 +310,12 @@ public class RequestQueue<I extends RequestQueue.Input> {
             return;
         }
         entry.awaitsRelease = awaitsRelease;
-        if (entry == line.first() || blocker.obstacle() == RequestObstacle.NO_LEASE) {
-            blockFirst(line, entry, blocker);
+        if (awaitsWithAsks) { // The asks stay ahead of the tell, and from now on hold up what it does.
+            line.blocker = Objects.requireNonNull(line.blocker).as(RequestObstacle.TELL_NEEDS_RELEASE);
+            line.lastBlocker = blocker;
+        } else if (entry == line.first() || blocker.obstacle() == RequestObstacle.NO_LEASE) {
+            boolean precedesTell = awaitsRelease && heldTells() > 0 && lastObstacle() == RequestObstacle.TELL_NEEDS_RELEASE;
+            blockFirst(line, entry, precedesTell ? blocker.as(RequestObstacle.TELL_NEEDS_RELEASE) : blocker);
         }
     }
 
@@ -325,7 +331,7 @@ public class RequestQueue<I extends RequestQueue.Input> {
                     entry.request().label() + " cannot handle a tell: " + blocker.reason()
                             + " and waits for this entity in turn; send fewer tells from each handler, or raise"
                             + " muster.memory-budget");
-        } else if (entry.awaitsRelease && !line.entries.stream().allMatch(other -> other.awaitsRelease)) {
+        } else if (blocker.obstacle() == RequestObstacle.ASK_NEEDS_RELEASE && !line.entries.stream().allMatch(other -> other.awaitsRelease)) {
             overtake(line, other -> other == entry);
         } else if (blocker.obstacle() == RequestObstacle.NO_LEASE && !line.asks.isEmpty()) {
             for (Entry<I> ask : List.copyOf(line.asks)) {

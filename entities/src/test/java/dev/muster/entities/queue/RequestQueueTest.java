@@ -249,6 +249,18 @@ class RequestQueueTest implements RequestQueue.Owner {
         assertThat(refusals).containsExactly(entry("new", Refusal.OVERTAKEN));
     }
 
+    @Test
+    void asks_that_need_a_release_stay_ahead_of_a_tell_that_needs_it_too() {
+        arriveBlocked("ask", ASK_NEEDS_RELEASE);
+        arriveBlocked("tell", TELL_NEEDS_RELEASE);
+        arrive(input("later", InputKind.TELL));
+
+        end(TELL_NEEDS_RELEASE);
+        end(ASK_NEEDS_RELEASE);
+
+        assertThat(handled).containsExactly("ask", "tell", "later");
+    }
+
     private void arriveBlocked(String name, RequestObstacle obstacle) {
         arriveBlocked(input(name, obstacle == ASK_NEEDS_RELEASE ? InputKind.ASK : InputKind.TELL), obstacle);
     }

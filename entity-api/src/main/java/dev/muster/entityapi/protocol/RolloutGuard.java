@@ -92,6 +92,16 @@ public final class RolloutGuard {
         keepsRollback = isKept;
     }
 
+    /**
+     * Asks for the shard of an entity to be moved, if this is the release that is being replaced. No shard moves back to it,
+     * because other entities of that shard may need the new release.
+     */
+    public void requestMoveToNewRelease(String entityId) {
+        if (state.readerSchema() == null && hasOtherMembers) {
+            unreadValues.requestMove(entityId);
+        }
+    }
+
     public UnreadValues unreadValues() {
         return unreadValues;
     }

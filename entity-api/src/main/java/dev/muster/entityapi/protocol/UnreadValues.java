@@ -164,7 +164,7 @@ public final class UnreadValues {
     }
 
     /** Asks for the shard of an entity to be moved to a member with another release, if there is one. */
-    public void requestMove(String entityId) {
+    void requestMove(String entityId) {
         onEntityStopped.accept(entityId);
     }
 

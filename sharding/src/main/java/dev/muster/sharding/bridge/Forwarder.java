@@ -43,7 +43,7 @@ public final class Forwarder extends DurableEntity<Forwarder, Forwarder.Position
 
     public Forwarder() {
         super(new Position(0, 0));
-        on(Reached.class, reached -> reply(state()));
+        onQuery(Reached.class, reached -> reply(state()));
         on(Forward.class, forward -> {
             if (!forward.at().isAfter(state())) {
                 return done();

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import java.util.concurrent.atomic.AtomicInteger;
+import java.time.Duration;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.EntityFailed;
 import dev.muster.sharding.EntityRef;
@@ -62,6 +64,58 @@ class UnreadCommandTest {
             protected Long apply(Long total, Paid paid) {
                 return total + paid.cents() + paid.fee();
             }
+        }
+    }
+
+    static final class Rewarding {
+        public static final class Purse extends EventSourcedEntity<Purse, Long, Purse.Event> {
+            public sealed interface Event {}
+
+            public record Paid(long cents) implements Event {}
+
+            public record Rewarded() implements Event {}
+
+            public record Pay(long cents) implements Request<Purse, Long> {}
+
+            public Purse() {
+                super(0L);
+                on(Pay.class, pay -> persist(new Rewarded(), new Paid(pay.cents())).thenReply(total -> total));
+            }
+
+            @Override
+            protected Long apply(Long total, Event event) {
+                return total + (event instanceof Paid paid ? paid.cents() : 1);
+            }
+        }
+    }
+
+    @Test
+    void the_events_of_a_withdrawn_canary_are_listed_and_given_up() {
+        try (Node node = startOld()) {
+            String id;
+            try (Node canary = Node.named("shop")
+                    .port(0)
+                    .data(data)
+                    .seeds(node.self().node().address())
+                    .entity(Rewarding.Purse.class, Rewarding.Purse::new)
+                    .start()) {
+                AtomicInteger number = new AtomicInteger();
+                await().atMost(Shop.PATIENCE)
+                        .pollInterval(Duration.ofMillis(1))
+                        .until(() -> canary.entity(Rewarding.Purse.class, "p" + number.incrementAndGet())
+                                        .await(new Rewarding.Purse.Pay(10))
+                                == 11);
+                id = "p" + number;
+            }
+            await().atMost(Shop.PATIENCE)
+                    .untilAsserted(() -> assertThat(run(node, "unread", "Purse").out()).containsPattern(id + " +Rewarded +1"));
+
+            await().atMost(Shop.PATIENCE).until(() -> run(node, "unread", "Purse", "--give-up", "1").code() == 0);
+
+            await().atMost(Shop.PATIENCE)
+                    .ignoreException(EntityFailed.class)
+                    .until(() -> node.entity(Old.Purse.class, id).await(new Old.Purse.Pay(0)) == 10);
+            await().atMost(Shop.PATIENCE).until(() -> consumed.contains(id));
         }
     }
 
