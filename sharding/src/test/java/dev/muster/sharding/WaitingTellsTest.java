@@ -42,7 +42,11 @@ class WaitingTellsTest {
     static final class FormerTape extends EventSourcedEntity<FormerTape, Integer, FormerTape.Added> {
         record Get() implements Request<FormerTape, Integer> {}
 
-        record Added(int number) {}
+        enum Ink {
+            BLACK
+        }
+
+        record Added(int number, Ink ink) {}
 
         FormerTape() {
             super(0);
@@ -55,17 +59,16 @@ class WaitingTellsTest {
         }
     }
 
-    static final class Tape extends EventSourcedEntity<Tape, List<Integer>, Tape.Event> {
-        sealed interface Event {
-            int number();
+    static final class Tape extends EventSourcedEntity<Tape, List<Integer>, Tape.Added> {
+        enum Ink {
+            BLACK,
+            RED
         }
 
-        record Added(int number) implements Event {}
-
-        record Marked(int number) implements Event {}
+        record Added(int number, Ink ink) {}
 
         record Add(int number) implements Request<Tape, Void> {}
-        /** Stores an event that the former release cannot read. */
+        /** Stores a constant that the former release cannot read. */
         record Mark(int number) implements Request<Tape, Void> {}
 
         record Forward(int number) implements Request<Tape, Void> {}
@@ -83,32 +86,32 @@ class WaitingTellsTest {
 
         Tape() {
             super(List.of());
-            on(Add.class, add -> persist(new Added(add.number())).thenDone());
+            on(Add.class, add -> persist(new Added(add.number(), Ink.BLACK)).thenDone());
             on(Require.class, require -> state().contains(require.number()) ? done() : reject("missing"));
-            on(Mark.class, mark -> persist(new Marked(mark.number())).thenDone());
+            on(Mark.class, mark -> persist(new Added(mark.number(), Ink.RED)).thenDone());
             on(
                     Forward.class,
-                    add -> persist(new Added(add.number()))
+                    add -> persist(new Added(add.number(), Ink.BLACK))
                             .thenSend(entity(Tape.class, "copy"), new Add(add.number()))
                             .thenDone());
             on(MarkAfterCall.class, mark -> {
                 entity(Tape.class, "copy").await(new Add(mark.number()));
-                return persist(new Marked(mark.number())).thenDone();
+                return persist(new Added(mark.number(), Ink.RED)).thenDone();
             });
             on(AddAfterCall.class, add -> {
                 pipe(CompletableFuture.completedFuture("called"), result -> new Get());
-                return persist(new Added(add.number())).thenDone();
+                return persist(new Added(add.number(), Ink.BLACK)).thenDone();
             });
             on(
                     AddIfOvertaken.class,
                     add -> state().contains(add.number() + 1)
-                            ? persist(new Added(add.number())).thenDone()
+                            ? persist(new Added(add.number(), Ink.BLACK)).thenDone()
                             : reject("not overtaken"));
-            on(Get.class, get -> reply(state()));
+            onQuery(Get.class, get -> reply(state()));
         }
 
         @Override
-        protected List<Integer> apply(List<Integer> numbers, Event event) {
+        protected List<Integer> apply(List<Integer> numbers, Added event) {
             return Stream.concat(numbers.stream(), Stream.of(event.number())).toList();
         }
     }
@@ -265,8 +268,8 @@ class WaitingTellsTest {
         start();
         setRollout(true);
 
-        CompletionStage<?> overtaken = tape.ask(new Tape.Mark(1), LONG);
-        tape.await(new Tape.Add(2));
+        CompletionStage<?> overtaken = tape.once("key").ask(new Tape.Mark(1), LONG);
+ tape.await(new Tape.Add(2));
         setRollout(false);
 
         assertThatThrownBy(() -> app.await(overtaken)).hasCauseInstanceOf(NotOwner.class);

@@ -365,6 +365,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
             return false;
         }
         getOrCreateQueue().setStoppedBy(RequestObstacle.STORE_FAILED);
+        getOrCreateQueue().setKeptTells(turns().tellsInCommit());
         getOrCreateQueue().removeArrivedIf(delivery -> {
             boolean isRefused = !letsWait(RequestObstacle.STORE_FAILED, delivery);
             if (isRefused) {

@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -195,8 +195,7 @@ final class Commit {
             instance.getOrCreateTracker().clearCurrentInput();
         }
         // The next handler must follow an action, which may use the entity's fields, a write to replicated data, which
-        // it
-        // may read, and the restart after a failure.
+        // it may read, and the restart after a failure.
         // A tell without a write runs again if the commit fails, so no later write, which may be stored, can join it.
         boolean mustBeLast = result.reply() instanceof BehaviorOutput.Fail
                 || result.reply() instanceof BehaviorOutput.DeferReply // The next handler may give that reply.
@@ -313,19 +312,21 @@ final class Commit {
     /** A workflow or a consumer resumes its work from its stored state, so only a tell would be lost to it. */
     private boolean needsInstance() {
         return instance.behavior().resumesOwnWork()
-                ? anyTurn(turn -> turn instanceof RequestTurn request
-                        && request.delivery().isTell())
+                ? tellCount() > 0
                 : mailbox.needs(Need.SAME_INSTANCE) || keepsResults();
     }
 
     /** See {@link Turn#keepsResult}. */
     boolean keepsResults() {
-        return anyTurn(Turn::keepsResult);
+        return turns().anyMatch(Turn::keepsResult);
     }
 
-    private boolean anyTurn(Predicate<Turn> condition) {
-        return (tail != null && condition.test(tail))
-                || members.stream().map(Member::turn).anyMatch(condition);
+    int tellCount() {
+        return (int) turns().filter(turn -> turn instanceof RequestTurn request && request.delivery().isTell()).count();
+    }
+
+    private Stream<Turn> turns() {
+        return Stream.concat(Stream.ofNullable(tail), members.stream().map(Member::turn));
     }
 
     void close() {

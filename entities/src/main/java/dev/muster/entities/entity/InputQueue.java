@@ -30,6 +30,9 @@ final class InputQueue extends RequestQueue<QueuedInput> {
     /** What has stopped the entity, and so keeps its arrived tells waiting. Null once a write has succeeded. */
     private @Nullable RequestObstacle stoppedBy;
 
+    /** The number of tells whose write is waiting for the store. They have left the queue, but are reported with it. */
+    private int keptTells;
+
     /** The hand-back that has declined all requests that are here, if any. */
     private @Nullable Predicate<RequestDelivery> offeredTo;
 
@@ -68,6 +71,15 @@ final class InputQueue extends RequestQueue<QueuedInput> {
 
     void setStoppedBy(@Nullable RequestObstacle obstacle) {
         stoppedBy = obstacle;
+    }
+
+    void setKeptTells(int count) {
+        keptTells = count;
+    }
+
+    /** Returns whether there is nothing left to account for. */
+    boolean isUnused() {
+        return isEmpty() && keptTells == 0;
     }
 
     /** Returns whether the requests that this release cannot handle still have a rollout to wait for. */
@@ -133,8 +145,8 @@ final class InputQueue extends RequestQueue<QueuedInput> {
             entities.budget().charge(MemoryUse.BLOCKED, heldAskBytes() - chargedAskBytes);
             chargedAskBytes = heldAskBytes();
         }
-        stoppedBy = arrivedTells() == 0 ? null : stoppedBy;
-        int count = heldTells() + (stoppedBy == null ? 0 : arrivedTells());
+        stoppedBy = arrivedTells() + keptTells == 0 ? null : stoppedBy;
+        int count = heldTells() + (stoppedBy == null ? 0 : arrivedTells() + keptTells);
         if (tellCharge == null && count > 0) {
             tellCharge = new WaitingTellCharge(entities.budget(), entities.counters());
         }

@@ -240,6 +240,9 @@ public abstract class MeteredMailbox extends MailboxRunner {
     /** Is called when an input and its write have ended, whatever the outcome. */
     final void onInputEnded() {
         setWriteBytes(0);
+        if (queue != null) {
+            queue.setKeptTells(0);
+        }
         if (serviceTime != null) {
             entities.lateAsks().onInputFinished(serviceTime);
         }
@@ -277,7 +280,7 @@ public abstract class MeteredMailbox extends MailboxRunner {
             chargeBlocks(blocks - chargedBlocks);
             chargedBlocks = blocks;
         }
-        if (queue != null && queue.isEmpty()) {
+        if (queue != null && queue.isUnused()) {
             queue = null;
         }
     }

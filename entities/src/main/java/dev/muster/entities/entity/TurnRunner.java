@@ -281,6 +281,10 @@ final class TurnRunner {
         return commit != null && input != null && commit.accepts(input);
     }
 
+    int tellsInCommit() {
+        return commit == null ? 0 : commit.tellCount();
+    }
+
     /** Lets no further turn join the group that is being collected. */
     void closeGroup() {
         Objects.requireNonNull(commit).close();
