@@ -39,7 +39,7 @@ final class DeferredAsks {
             return;
         }
         DeferredRequest request = new DeferredRequest(
-                delivery.withoutContent(), requestType, !hasStartedWork || behavior.resumesOwnWork());
+                replies, delivery.withoutContent(), requestType, !hasStartedWork || behavior.resumesOwnWork());
         pending.add(request);
         replies.add(request);
     }
@@ -47,6 +47,17 @@ final class DeferredAsks {
     /** Returns whether a handler has given a reply that is waiting for its commit. */
     boolean hasUnsentReplies() {
         return unsentCount > 0;
+    }
+
+    /** Takes back the replies of a handler whose effects were discarded. */
+    void requeueUnsentReplies() {
+        unsentCount = 0;
+        for (DeferredRequest request : List.copyOf(pending)) {
+            if (request.hasReply) {
+                request.hasReply = false;
+                request.queue.add(request);
+            }
+        }
     }
 
     /** Returns all pending requests to their callers for a retry, because the instance is stopping. */
@@ -73,13 +84,15 @@ final class DeferredAsks {
      * handler and its write succeed. Otherwise the instance stops and the request is returned for a retry.
      */
     private final class DeferredRequest implements DeferredReplyQueue.Caller {
+        private final DeferredReplyQueue queue;
         private final RequestDelivery delivery;
         private final Class<?> requestType;
         private final boolean isRepeatable;
         /** Whether a handler has produced the reply, which may still be waiting for a write to commit. */
         private boolean hasReply;
 
-        DeferredRequest(RequestDelivery delivery, Class<?> requestType, boolean isRepeatable) {
+        DeferredRequest(DeferredReplyQueue queue, RequestDelivery delivery, Class<?> requestType, boolean isRepeatable) {
+            this.queue = queue;
             this.isRepeatable = isRepeatable;
 
             this.delivery = delivery;

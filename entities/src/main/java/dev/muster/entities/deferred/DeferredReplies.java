@@ -87,6 +87,12 @@ public final class DeferredReplies implements EntityFeature {
     }
 
     @Override
+    public void onDiscarded() {
+        asks.requeueUnsentReplies();
+        parked.requeueUnsentReplies();
+    }
+
+    @Override
     public void onErased() {
         parked.onErased();
     }

@@ -188,6 +188,11 @@ final class ParkedRequests {
         bySource.values().stream().filter(parked -> parked.isMarked).toList().forEach(Parked::sendStartMark);
     }
 
+    /** Takes back the replies of a handler whose effects were discarded. */
+    void requeueUnsentReplies() {
+        answered.stream().filter(parked -> !parked.isReleased).toList().forEach(Parked::requeue);
+    }
+
     /** Returns the requests to their senders for a retry, because the instance is stopping. */
     void close() {
         answered.stream().filter(parked -> parked.isReleased).forEach(Parked::keepForNextInstance);
@@ -291,6 +296,13 @@ final class ParkedRequests {
 
                 answered.add(this);
             }
+        }
+
+        void requeue() {
+            value = null;
+            encodedReply = null;
+            answered.remove(this);
+            queue.addKeyed(this);
         }
 
         void onStored() {

@@ -68,6 +68,9 @@ public interface MailboxFeature {
     /** Is called after a turn or a commit has succeeded, either of which may have changed the entity. */
     default void onChanged() {}
 
+    /** Is called when the effects of a handler have been discarded, and the instance continues without them. */
+    default void onDiscarded() {}
+
     /** Is called when an erasure has committed and its reply has been released. */
     default void onErased() {}
 

@@ -264,6 +264,7 @@ final class TurnRunner {
 
     void discardEffects(Turn turn) {
         instance.behavior().discardPendingWrite();
+        mailbox.forEachFeature(MailboxFeature::onDiscarded);
         try {
             instance.behavior().undoChanges();
         } catch (Throwable thrown) { // Constructors and accessors are user code.

@@ -20,9 +20,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param principal see {@link dev.muster.entities.foundation.request.RequestFingerprint#principal}
  * @param isOrdered false for a call over HTTP, whose sender is unrelated to that of any other
+ * @param isAwaited whether the caller blocks until the reply
  */
 record IdempotentRef<E extends Entity<E>>(
-        ShardedRef<E> entity, EntityGateway gateway, IdempotencyKey key, long principal, boolean isOrdered)
+        ShardedRef<E> entity, EntityGateway gateway, IdempotencyKey key, long principal, boolean isOrdered, boolean isAwaited)
         implements OnceRef<E> {
     /** A call, its current attempt, its key and a small request. */
     private static final int CALL_BYTES = 1 << 10;
@@ -32,6 +33,10 @@ record IdempotentRef<E extends Entity<E>>(
 
     IdempotentRef {
         gateway.protocol().requireIdempotencySupport();
+    }
+
+    IdempotentRef(ShardedRef<E> entity, EntityGateway gateway, IdempotencyKey key, long principal, boolean isOrdered) {
+        this(entity, gateway, key, principal, isOrdered, false);
     }
 
     @Override
@@ -81,6 +86,9 @@ record IdempotentRef<E extends Entity<E>>(
                         held,
                         send),
                 activity);
+        if (isAwaited) {
+            call.markAwaited();
+        }
         if (held != null) {
             call.setBeforeWaitAction(() -> target.sendNow(held));
         }
@@ -104,6 +112,6 @@ record IdempotentRef<E extends Entity<E>>(
     @Override
     public <R> R await(Request<E, R> request) {
         entity.checkNoSelfDeadlock();
-        return OnceRef.super.await(request);
+        return isAwaited ? OnceRef.super.await(request) : new IdempotentRef<>(entity, gateway, key, principal, isOrdered, true).await(request);
     }
 }

@@ -230,6 +230,8 @@ class LiveUpdatesOnTwoNodesTest {
         void a_waiting_caller_is_not_lost_to_a_watched_query_that_answers_it(String action) {
             CompletableFuture<Long> caller =
                     register().ask(new Register.Do("defer")).toCompletableFuture();
+            CompletableFuture<Long> keyed =
+                    register().once("wait").ask(new Register.Do("defer")).toCompletableFuture();
             register().await(new Register.Get());
 
             Recorder<Long> watcher = record(register().watch(new Register.Do(action)));
@@ -238,6 +240,7 @@ class LiveUpdatesOnTwoNodesTest {
             eventually(() -> {
                 register().await(new Register.Release(42));
                 assertThat(caller).isCompletedWithValue(42L);
+                assertThat(keyed).isCompletedWithValue(42L);
             });
         }
 

@@ -52,6 +52,12 @@ final class CallOrder {
         private @Nullable CallOrder order;
         private int position;
         private boolean isInFlight;
+        private boolean isAwaited;
+
+        /** Declares, before the first attempt, that the caller blocks, so that all later calls are those of other threads. */
+        public final void markAwaited() {
+            isAwaited = true;
+        }
 
         final @Nullable CallOrder order() {
             return order;
@@ -150,7 +156,7 @@ final class CallOrder {
     }
 
     synchronized boolean isOvertaken(Member call) {
-        return lastAccepted - call.position > 0;
+        return !call.isAwaited && lastAccepted - call.position > 0;
     }
 
     /** Decides about a waiting call whose backoff has ended. One that may have run has to be sent even if it is late. */

@@ -30,6 +30,16 @@ class CallOrderTest {
     }
 
     @Test
+    void an_awaited_call_is_sent_again_although_another_thread_has_got_ahead() {
+        first.markAwaited();
+        order.onRefused(first, REFUSAL);
+        order.onAccepted(second);
+        order.onAttemptEnded(second);
+
+        assertThat(order.onBackoffEnded(first, false)).isEqualTo(Step.SEND);
+    }
+
+    @Test
     void only_the_oldest_refused_call_is_sent_again_and_the_others_follow_once_it_is_accepted() {
         order.onRefused(second, REFUSAL);
         order.onRefused(first, REFUSAL);

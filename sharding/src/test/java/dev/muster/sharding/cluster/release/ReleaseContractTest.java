@@ -281,7 +281,7 @@ class ReleaseContractTest {
         assertThat(RolloutCheck.findMissingDowncasts(CART.schema(), without))
                 .singleElement()
                 .asString()
-                .startsWith("Cart: members of the previous release cannot read the new version of Cart, so requests");
+                .startsWith("Cart: members of the previous release cannot read the new version of Cart, so it cannot");
         assertThat(RolloutCheck.findMissingDowncasts(CART.schema(), with)).isEmpty();
     }
 

@@ -54,6 +54,9 @@ final class ReleaseHistory implements AutoCloseable {
     /** The components whose values the application has given up. */
     private final Set<String> givenUp = new HashSet<>();
 
+    /** The entities with an event whose downcast would have lost cents, so that it was stored in its new version. */
+    private final Set<String> withNewEvents = new HashSet<>();
+
     private Release settled;
     private Release running;
     private Set<String> otherMembers = Set.of();
@@ -174,7 +177,7 @@ final class ReleaseHistory implements AutoCloseable {
                         type,
                         pick(IDS),
                         key,
-                        key.length() == 1 && !type.type().name().matches("Ledger|Tally") && random.nextInt(5) == 0);
+                        key.length() == 1 && !isEventSourced(type) && random.nextInt(5) == 0);
             }
         }
     }
@@ -203,23 +206,32 @@ final class ReleaseHistory implements AutoCloseable {
                 .isEmpty()) {
             trace.append(" refused");
             boolean awaitsRollout = edition.storesCents()
+                    && !isEventSourced(type)
                     && (!settled.edition().storesCents()
                             || otherMembers.stream()
                                     .anyMatch(other -> !releases.get(Integer.parseInt(other))
                                             .edition()
                                             .storesCents()));
-            require(awaitsRollout || hasUnreadValue(sums), "the write is refused");
-            count(hasUnreadValue(sums) ? "stopped entity" : "write that waits");
+            require(awaitsRollout || hasUnreadValue(entity), "the write is refused");
+            count(hasUnreadValue(entity) ? "stopped entity" : "write that waits");
         } else if (isRemoval) {
             sums.keySet().removeIf(name -> name.startsWith(key + "."));
         } else {
             amounts.forEach((component, amount) -> sums.merge(key + "." + component, amount, Long::sum));
+            if (isEventSourced(type) && key.equals("top") && amounts.get("base") % 100 != 0) {
+                withNewEvents.add(entity);
+            }
         }
     }
 
     /** Returns whether the running release may refuse an entity. */
-    private boolean hasUnreadValue(Map<String, Long> sums) {
-        return findUnread(sums).findAny().isPresent();
+    private boolean hasUnreadValue(String entity) {
+        return findUnread(expected.get(entity)).findAny().isPresent()
+                || (withNewEvents.contains(entity) && !running.edition().storesCents());
+    }
+
+    private static boolean isEventSourced(Hosted type) {
+        return type.type().name().matches("Ledger|Tally");
     }
 
     private Stream<String> findUnread(Map<String, Long> sums) {
@@ -234,7 +246,8 @@ final class ReleaseHistory implements AutoCloseable {
 
     private void read(Hosted type, String id) {
         String name = type.type().name();
-        Map<String, Long> sums = expected.get(name + " " + id);
+        String entity = name + " " + id;
+        Map<String, Long> sums = expected.get(entity);
         if (sums == null) {
             return;
         }
@@ -243,7 +256,7 @@ final class ReleaseHistory implements AutoCloseable {
                 ? readPlan(type, id)
                 : (Map<?, ?>) ask(type, id, type.query()).orElse(null);
         if (totals == null) {
-            require(hasUnreadValue(sums), "the entity does not answer");
+            require(hasUnreadValue(entity), "the entity does not answer");
             return;
         }
         Set<Object> places = new HashSet<>(totals.keySet());
