@@ -89,11 +89,13 @@ class NewEventsTest {
             }
 
             assertStopped(old.entity(OldCart.class, IDS.get(0)));
-            assertThat(old.entity(OldCart.class, "other").await(new OldCart.Add())).isOne();
+            assertThat(old.entity(OldCart.class, "other").await(new OldCart.Add()))
+                    .isOne();
         }
         try (Node restarted = startOld()) {
             assertStopped(restarted.entity(OldCart.class, IDS.get(0)));
-            assertThat(restarted.entity(OldCart.class, "other").await(new OldCart.Add())).isEqualTo(2);
+            assertThat(restarted.entity(OldCart.class, "other").await(new OldCart.Add()))
+                    .isEqualTo(2);
         }
     }
 
@@ -109,6 +111,11 @@ class NewEventsTest {
     }
 
     private Node.Builder builder() {
-        return Node.named("shop").profile(Profile.LAN).host("127.0.0.1").port(0).data(data).shards(8);
+        return Node.named("shop")
+                .profile(Profile.LAN)
+                .host("127.0.0.1")
+                .port(0)
+                .data(data)
+                .shards(8);
     }
 }

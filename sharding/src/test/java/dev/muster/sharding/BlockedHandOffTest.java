@@ -39,9 +39,15 @@ class BlockedHandOffTest {
                 join(caller, owner);
                 Run deposit = run(bank -> isBankOpen.get() ? bank.done() : bank.replyLater(new Waiting<>()));
                 owner.fillOutbox("closing", deposit);
-                CompletionStage<Void> blocked = caller.entity("closing").once("key").ask(run(self -> self.note("old").thenDone()), PATIENCE);
-caller.entity("closing").tell(new Note("new"));
-patiently().until(() -> ShardingStats.of(owner.kit().system()).tellsAwaitingOutbox.sum() > 0);
+                CompletionStage<Void> blocked = caller.entity("closing")
+                        .once("key")
+                        .ask(run(self -> self.note("old").thenDone()), PATIENCE);
+                caller.entity("closing").tell(new Note("new"));
+                patiently()
+                        .until(() -> ShardingStats.of(owner.kit().system())
+                                        .tellsAwaitingOutbox
+                                        .sum()
+                                > 0);
                 holdUpHandOff(owner);
 
                 CompletionStage<?> left =
@@ -57,7 +63,6 @@ patiently().until(() -> ShardingStats.of(owner.kit().system()).tellsAwaitingOutb
             }
         }
     }
-
 
     private void holdUpHandOff(ProgrammableNode owner) {
         owner.entity("slow").tell(run(self -> {

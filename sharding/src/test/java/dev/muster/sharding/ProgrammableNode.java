@@ -3,9 +3,9 @@ package dev.muster.sharding;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.entities.delivery.Outbox;
-import java.util.Collections;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -63,7 +63,18 @@ record ProgrammableNode(ActorTestKit kit, Sharding sharding) implements AutoClos
     /** Overfills an outbox, so that the entity's next {@code Run} waits until "bank" has answered the given message. */
     void fillOutbox(String id, Programmable.Run last) {
         Programmable.Run unanswerable = Programmable.run(receiver -> receiver.replyLater(new Waiting<>()));
-        assertThat(entity(id).ask(Programmable.run(self -> self.send("silent", Collections.nCopies(Outbox.MAX_MESSAGES, unanswerable)).thenDone()), PATIENCE)).succeedsWithin(PATIENCE);
-        assertThat(entity(id).ask(Programmable.run(self -> self.send("bank", List.of(last)).thenDone()), PATIENCE)).succeedsWithin(PATIENCE);
+        assertThat(entity(id)
+                        .ask(
+                                Programmable.run(self -> self.send(
+                                                "silent", Collections.nCopies(Outbox.MAX_MESSAGES, unanswerable))
+                                        .thenDone()),
+                                PATIENCE))
+                .succeedsWithin(PATIENCE);
+        assertThat(entity(id)
+                        .ask(
+                                Programmable.run(
+                                        self -> self.send("bank", List.of(last)).thenDone()),
+                                PATIENCE))
+                .succeedsWithin(PATIENCE);
     }
 }

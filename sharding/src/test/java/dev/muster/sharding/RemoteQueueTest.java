@@ -61,7 +61,6 @@ class RemoteQueueTest {
 
         CompletionStage<Void> blocked = entity.ask(run(self -> self.note("old").thenDone()), PATIENCE);
         entity.tell(new Note("new"));
-        
 
         assertThat(blocked).succeedsWithin(PATIENCE);
         caller.awaitNotes("closing", "old", "new");

@@ -458,7 +458,8 @@ class SiblingAskPatternsTest {
         scripts.put("ignore", silent -> silent.replyLater(silent.callers));
         scripts.put("fill", child -> {
             Persisted<Integer> write = child.save(1);
-            IntStream.range(0, Outbox.MAX_MESSAGES / 10).forEach(index -> write.thenSend(child.sibling("silent"), run("ignore")));
+            IntStream.range(0, Outbox.MAX_MESSAGES / 10)
+                    .forEach(index -> write.thenSend(child.sibling("silent"), run("ignore")));
             return write.thenReply(state -> 0);
         });
         scripts.put("hold", sink -> sink.node == 0 ? sink.replyLater(sink.callers) : sink.ok());

@@ -269,7 +269,7 @@ class WaitingTellsTest {
         setRollout(true);
 
         CompletionStage<?> overtaken = tape.once("key").ask(new Tape.Mark(1), LONG);
- tape.await(new Tape.Add(2));
+        tape.await(new Tape.Add(2));
         setRollout(false);
 
         assertThatThrownBy(() -> app.await(overtaken)).hasCauseInstanceOf(NotOwner.class);

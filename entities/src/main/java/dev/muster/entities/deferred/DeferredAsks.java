@@ -91,7 +91,8 @@ final class DeferredAsks {
         /** Whether a handler has produced the reply, which may still be waiting for a write to commit. */
         private boolean hasReply;
 
-        DeferredRequest(DeferredReplyQueue queue, RequestDelivery delivery, Class<?> requestType, boolean isRepeatable) {
+        DeferredRequest(
+                DeferredReplyQueue queue, RequestDelivery delivery, Class<?> requestType, boolean isRepeatable) {
             this.queue = queue;
             this.isRepeatable = isRepeatable;
 

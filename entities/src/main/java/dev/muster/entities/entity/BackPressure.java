@@ -103,7 +103,8 @@ final class BackPressure {
     private @Nullable ReceiverWait findFullReceiver(Class<?> tell, EntityBehavior behavior, boolean breaksCycle) {
         TellBackPressure own = behavior.sideEffects().tellBackPressure();
         ReceiverWait wait = own == null ? null : own.checkBeforeHandler(tell, breaksCycle, budget);
-        ReceiverWait ofType = wait != null || breaksCycle || fillingReceiver.isEmpty() ? null : fillingReceiver.get(tell);
+        ReceiverWait ofType =
+                wait != null || breaksCycle || fillingReceiver.isEmpty() ? null : fillingReceiver.get(tell);
         if (ofType == null) {
             return wait;
         }

@@ -322,7 +322,9 @@ final class Commit {
     }
 
     int tellCount() {
-        return (int) turns().filter(turn -> turn instanceof RequestTurn request && request.delivery().isTell()).count();
+        return (int) turns().filter(turn -> turn instanceof RequestTurn request
+                        && request.delivery().isTell())
+                .count();
     }
 
     private Stream<Turn> turns() {

@@ -148,10 +148,19 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
             rejector.rejectForRelease(delivery, reason);
         } else if (delivery.isTell()) {
             rejector.logPostponedTell(delivery, reason);
-            block(delivery, new Blocker(RequestObstacle.TELL_NEEDS_RELEASE, "a tell needs another release",
-                    () -> isOver.getAsBoolean() || !queue.isInRollout()));
+            block(
+                    delivery,
+                    new Blocker(
+                            RequestObstacle.TELL_NEEDS_RELEASE,
+                            "a tell needs another release",
+                            () -> isOver.getAsBoolean() || !queue.isInRollout()));
         } else {
-            block(delivery, new Blocker(RequestObstacle.ASK_NEEDS_RELEASE, rejector.reportWaitForRelease(delivery, reason), isOver));
+            block(
+                    delivery,
+                    new Blocker(
+                            RequestObstacle.ASK_NEEDS_RELEASE,
+                            rejector.reportWaitForRelease(delivery, reason),
+                            isOver));
         }
     }
 

@@ -1,7 +1,5 @@
 package dev.muster.entities.entity;
 
-import java.util.function.BooleanSupplier;
-import dev.muster.entityapi.protocol.RolloutGuard;
 import dev.muster.entities.behavior.BehaviorOutput;
 import dev.muster.entities.behavior.DeliveryTracker;
 import dev.muster.entities.behavior.ProcessState;
@@ -23,10 +21,12 @@ import dev.muster.entities.queue.Blocker;
 import dev.muster.entityapi.codec.EncodedValue;
 import dev.muster.entityapi.codec.ReleaseMismatchException;
 import dev.muster.entityapi.codec.WireNames;
+import dev.muster.entityapi.protocol.RolloutGuard;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.threads.ApplicationFailures;
 import dev.muster.sharding.UnserializableMessage;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 

@@ -314,7 +314,8 @@ public class RequestQueue<I extends RequestQueue.Input> {
             line.blocker = Objects.requireNonNull(line.blocker).as(RequestObstacle.TELL_NEEDS_RELEASE);
             line.lastBlocker = blocker;
         } else if (entry == line.first() || blocker.obstacle() == RequestObstacle.NO_LEASE) {
-            boolean precedesTell = awaitsRelease && heldTells() > 0 && lastObstacle() == RequestObstacle.TELL_NEEDS_RELEASE;
+            boolean precedesTell =
+                    awaitsRelease && heldTells() > 0 && lastObstacle() == RequestObstacle.TELL_NEEDS_RELEASE;
             blockFirst(line, entry, precedesTell ? blocker.as(RequestObstacle.TELL_NEEDS_RELEASE) : blocker);
         }
     }
@@ -331,7 +332,8 @@ public class RequestQueue<I extends RequestQueue.Input> {
                     entry.request().label() + " cannot handle a tell: " + blocker.reason()
                             + " and waits for this entity in turn; send fewer tells from each handler, or raise"
                             + " muster.memory-budget");
-        } else if (blocker.obstacle() == RequestObstacle.ASK_NEEDS_RELEASE && !line.entries.stream().allMatch(other -> other.awaitsRelease)) {
+        } else if (blocker.obstacle() == RequestObstacle.ASK_NEEDS_RELEASE
+                && !line.entries.stream().allMatch(other -> other.awaitsRelease)) {
             overtake(line, other -> other == entry);
         } else if (blocker.obstacle() == RequestObstacle.NO_LEASE && !line.asks.isEmpty()) {
             for (Entry<I> ask : List.copyOf(line.asks)) {

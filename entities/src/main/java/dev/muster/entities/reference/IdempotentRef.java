@@ -23,7 +23,12 @@ import org.jspecify.annotations.Nullable;
  * @param isAwaited whether the caller blocks until the reply
  */
 record IdempotentRef<E extends Entity<E>>(
-        ShardedRef<E> entity, EntityGateway gateway, IdempotencyKey key, long principal, boolean isOrdered, boolean isAwaited)
+        ShardedRef<E> entity,
+        EntityGateway gateway,
+        IdempotencyKey key,
+        long principal,
+        boolean isOrdered,
+        boolean isAwaited)
         implements OnceRef<E> {
     /** A call, its current attempt, its key and a small request. */
     private static final int CALL_BYTES = 1 << 10;
@@ -112,6 +117,8 @@ record IdempotentRef<E extends Entity<E>>(
     @Override
     public <R> R await(Request<E, R> request) {
         entity.checkNoSelfDeadlock();
-        return isAwaited ? OnceRef.super.await(request) : new IdempotentRef<>(entity, gateway, key, principal, isOrdered, true).await(request);
+        return isAwaited
+                ? OnceRef.super.await(request)
+                : new IdempotentRef<>(entity, gateway, key, principal, isOrdered, true).await(request);
     }
 }

@@ -5,17 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import java.util.concurrent.atomic.AtomicInteger;
-import java.time.Duration;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.EntityFailed;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -79,7 +79,9 @@ class UnreadCommandTest {
 
             public Purse() {
                 super(0L);
-                on(Pay.class, pay -> persist(new Rewarded(), new Paid(pay.cents())).thenReply(total -> total));
+                on(
+                        Pay.class,
+                        pay -> persist(new Rewarded(), new Paid(pay.cents())).thenReply(total -> total));
             }
 
             @Override
@@ -108,9 +110,11 @@ class UnreadCommandTest {
                 id = "p" + number;
             }
             await().atMost(Shop.PATIENCE)
-                    .untilAsserted(() -> assertThat(run(node, "unread", "Purse").out()).containsPattern(id + " +Rewarded +1"));
+                    .untilAsserted(
+                            () -> assertThat(run(node, "unread", "Purse").out()).containsPattern(id + " +Rewarded +1"));
 
-            await().atMost(Shop.PATIENCE).until(() -> run(node, "unread", "Purse", "--give-up", "1").code() == 0);
+            await().atMost(Shop.PATIENCE)
+                    .until(() -> run(node, "unread", "Purse", "--give-up", "1").code() == 0);
 
             await().atMost(Shop.PATIENCE)
                     .ignoreException(EntityFailed.class)

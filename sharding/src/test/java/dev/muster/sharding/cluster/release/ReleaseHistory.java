@@ -173,11 +173,7 @@ final class ReleaseHistory implements AutoCloseable {
                 read(type, pick(IDS));
             } else {
                 String key = pick(keysOf(type));
-                write(
-                        type,
-                        pick(IDS),
-                        key,
-                        key.length() == 1 && !isEventSourced(type) && random.nextInt(5) == 0);
+                write(type, pick(IDS), key, key.length() == 1 && !isEventSourced(type) && random.nextInt(5) == 0);
             }
         }
     }
