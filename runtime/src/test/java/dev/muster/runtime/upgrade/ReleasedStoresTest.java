@@ -51,7 +51,6 @@ import java.io.InputStream;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
@@ -704,22 +703,28 @@ class ReleasedStoresTest {
         }
 
         @Test
-        void a_held_share_delays_an_erasure_until_it_has_read_the_events() {
+        void a_held_share_delays_the_deletion_of_events_until_it_has_read_them() {
             assertThat(HeldShareContent.countHeldShares(statesAtStart)).isPositive();
 
-            await().atMost(PATIENCE)
-                    .untilAsserted(() -> assertThat(
-                                    node.entity(Mailbox.class, "main").ask(new Mailbox.Erase(), Duration.ofSeconds(3)))
-                            .failsWithin(PATIENCE)
-                            .withThrowableThat()
-                            .withMessageContaining(HeldShareContent.CONSUMER));
+            ask(node, Mailbox.class, "main", new Mailbox.Erase());
+
+            assertThat(storedLetters()).anyMatch(letter -> letter.contains("unread"));
+
             node.consumer(HeldShareContent.CONSUMER)
                     .resume()
                     .toCompletableFuture()
                     .join();
-            ask(node, Mailbox.class, "main", new Mailbox.Erase());
 
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThat(storedLetters()).noneMatch(letter -> letter.contains("unread")));
             assertThat(shares.archived).containsExactly("unread");
+        }
+
+        private List<String> storedLetters() {
+            return database.events().stream()
+                    .filter(entry -> entry.persistenceId().equals("Mailbox|main"))
+                    .map(Entry::payload)
+                    .toList();
         }
 
         @Test
@@ -844,23 +849,23 @@ class ReleasedStoresTest {
 
         @ParameterizedTest
         @EnumSource
-        void a_waiting_message_erases_its_receiver_without_repeating_its_ask(Place place) {
+        void a_waiting_message_runs_again_and_erases_its_receiver(Place place) {
             Handle entity = folders.find(node, place, "waiting");
 
             entity.sender().awaitLines(FolderContent.ANSWERED);
 
             assertThat(entity.lines()).isEmpty();
-            assertCountedOnce(entity);
+            assertRanOnceMore(entity);
         }
 
         @ParameterizedTest
         @EnumSource(names = {"JOURNAL", "STATE"})
-        void a_waiting_reminder_erases_its_entity_without_repeating_its_ask(Place place) {
+        void a_waiting_reminder_runs_again_and_erases_its_entity(Place place) {
             Handle entity = folders.find(node, place, "reminded");
 
             entity.awaitLines();
 
-            assertCountedOnce(entity);
+            assertRanOnceMore(entity);
         }
 
         @ParameterizedTest
@@ -873,10 +878,10 @@ class ReleasedStoresTest {
             assertThat(entity.lines()).containsExactly("before", "after");
         }
 
-        private void assertCountedOnce(Handle entity) {
+        private void assertRanOnceMore(Handle entity) {
             assertThat(ask(node, Score.class, entity.id, new Score.Count()))
-                    .as("the handler's increment and this one")
-                    .isEqualTo(2);
+                    .as("the handler's increments before and after the upgrade, and this one")
+                    .isEqualTo(3);
         }
 
         @ParameterizedTest
