@@ -305,7 +305,7 @@ class RepeatedHandlersUnderFaultsTest {
         app.advance(LONG);
 
         assertThat(rings).hasSize(2);
-        assertThat(app.state(Cart.class, "c")).isEqualTo(new Cart.State(1));
+        assertThat(app.state(Cart.class, "c")).as("only the second receipt").isEqualTo(new Cart.State(2));
     }
 
     @ParameterizedTest

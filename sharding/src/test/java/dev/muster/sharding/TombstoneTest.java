@@ -209,6 +209,25 @@ class TombstoneTest {
 
     @ParameterizedTest
     @MethodSource("kinds")
+    void only_an_unused_key_revives_an_erased_entity(Kind<?> kind) {
+        IntStream.range(0, 3000).forEach(number -> kind.noteOnce(kit, "n" + number));
+        kind.erase(kit);
+        kit.advance(ofMinutes(5));
+        world.activations.clear();
+
+        for (String used : List.of("n0", "n2999")) {
+            assertThatExceptionOfType(RequestForgotten.class).isThrownBy(() -> kind.noteOnce(kit, used));
+        }
+        kit.advance(ofMinutes(5));
+        assertThat(world.activations).isEmpty();
+
+        kind.noteOnce(kit, "new");
+        assertThat(world.activations).containsExactly("e");
+        assertThat(kind.notes(kit)).isEqualTo(List.of("new"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
     void an_entity_without_messages_or_keys_leaves_no_tombstone(Kind<?> kind) {
         kind.note(kit, "secret");
 

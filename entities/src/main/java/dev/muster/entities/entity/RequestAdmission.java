@@ -216,6 +216,15 @@ public final class RequestAdmission {
         return refusal == null;
     }
 
+    /** Returns whether an erased entity is known to have no mark of a key. */
+    static boolean isUnusedKey(RequestDelivery delivery, IdempotencyKey key, EntityInstance instance) {
+        if (instance.mustWaitForArchive(delivery)) {
+            return false;
+        }
+        DeliveryState stored = instance.getOrCreateTracker().state();
+        return !instance.findInArchive(delivery).mayHaveRun() && (stored == null || !stored.mayHaveForgotten(key));
+    }
+
     /** A rejection would tell the caller that its request has had no effect. */
     private static boolean mayHaveRun(RequestDelivery delivery, Object request, EntityInstance instance) {
         if (delivery.isFromCaller() && instance.behavior().handlers().isRepeatedStart(request)) {

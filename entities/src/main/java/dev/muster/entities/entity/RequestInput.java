@@ -40,6 +40,7 @@ final class RequestInput extends EntityInput {
     @Override
     public Input exactKind(LocalEntities entities) {
         boolean isRead = delivery.key() instanceof OutboxMessageKey
+                || delivery.key() instanceof IdempotencyKey
                 || (delivery.key() == null
                         && (delivery.isQuery() || delivery.isPipeResult() || entities.isQuery(delivery.request())));
         return isRead ? Input.Request.READ : kind();
@@ -79,11 +80,16 @@ final class RequestInput extends EntityInput {
         WakeupEntry.registerDuringRecovery(instance.mailbox(), delivery);
     }
 
-    /** An erased entity is revived if it is a singleton, and by an outbox message that is not a late copy. */
+    /** An erased entity is revived if it is a singleton, and by a keyed request or a message that is not a late copy. */
     @Override
     public DormantResult offerToDormant(EntityInstance instance) {
         EntityMailbox mailbox = instance.mailbox();
         if (isKeepActive() && mailbox.hasLease()) {
+            mailbox.putBack(delivery);
+            return DormantResult.REVIVE;
+        } else if (delivery.key() instanceof IdempotencyKey key
+                && mailbox.hasLease()
+                && RequestAdmission.isUnusedKey(delivery, key, instance)) {
             mailbox.putBack(delivery);
             return DormantResult.REVIVE;
         } else if (!(delivery.key() instanceof OutboxMessageKey)) {
