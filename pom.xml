@@ -504,6 +504,7 @@
               dev.muster.entities.outbox,
               dev.muster.entities.pekko,
               dev.muster.entities.pipe,
+              dev.muster.entities.queue,
               dev.muster.entities.reference,
               dev.muster.entities.shard,
               dev.muster.entities.storage,

@@ -1,11 +1,13 @@
 package dev.muster.entities.entity;
 
+import dev.muster.entities.foundation.memory.MemoryBudget;
 import dev.muster.entities.foundation.memory.MemoryUse;
 import dev.muster.entities.foundation.request.RequestDelivery;
 import dev.muster.entities.foundation.request.RequestObstacle;
 import dev.muster.entities.foundation.request.RolloutWait;
 import dev.muster.entities.foundation.request.WaitingTellCharge;
 import dev.muster.entities.queue.RequestQueue;
+import dev.muster.entityapi.protocol.ShardingStats;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -19,7 +21,8 @@ final class InputQueue extends RequestQueue<QueuedInput> {
     /** Leaves room for a few queries under any budget, which may pass the held requests. */
     private static final int MIN_HELD_ASK_BYTES = 4 << 10;
 
-    private final LocalEntities entities;
+    private final Owner owner;
+    private final Host host;
 
     /** The charge for the held asks. Tells have their own, so that they leave room for queries. */
     private long chargedAskBytes;
@@ -39,9 +42,21 @@ final class InputQueue extends RequestQueue<QueuedInput> {
     private @Nullable RolloutWait rolloutWait;
     private boolean isTickScheduled;
 
-    InputQueue(LocalEntities entities) {
-        super(entities.rejector());
-        this.entities = entities;
+    /** What the queue needs from its entity type. */
+    interface Host {
+        MemoryBudget budget();
+
+        ShardingStats counters();
+
+        void addWaitingTells(int change, int changeOfBlocked);
+
+        boolean isWaitingForOtherRelease();
+    }
+
+    InputQueue(Owner owner, Host host) {
+        super(owner);
+        this.owner = owner;
+        this.host = host;
     }
 
     boolean isAwaitingLease() {
@@ -84,13 +99,11 @@ final class InputQueue extends RequestQueue<QueuedInput> {
 
     /** Returns whether the requests that this release cannot handle still have a rollout to wait for. */
     boolean isInRollout() {
-        long nowNanos = entities.platform().nanoTime();
+        long nowNanos = owner.nanoTime();
         if (rolloutWait == null) {
-            rolloutWait = new RolloutWait(entities.typeContext().settings().askTimeout(), nowNanos);
+            rolloutWait = new RolloutWait(owner.askTimeout(), nowNanos);
         }
-        return rolloutWait
-                .observe(entities.typeContext().rollout().isWaitingForOtherRelease(), nowNanos)
-                .letsWait(true);
+        return rolloutWait.observe(host.isWaitingForOtherRelease(), nowNanos).letsWait(true);
     }
 
     /** Removes the requests that {@code tryHandBack} takes, oldest first. Skips them if they were offered before. */
@@ -136,26 +149,26 @@ final class InputQueue extends RequestQueue<QueuedInput> {
         long heldBytes = chargedAskBytes;
         return heldBytes == 0
                 || heldBytes + askBytes <= MIN_HELD_ASK_BYTES
-                || entities.budget().hasRoom(MemoryUse.BLOCKED, askBytes, heldBytes);
+                || host.budget().hasRoom(MemoryUse.BLOCKED, askBytes, heldBytes);
     }
 
     /** Brings the charges up to date, and returns the size of the requests that count as an ordinary queue. */
     long updateCharges() {
         if (heldAskBytes() != chargedAskBytes) {
-            entities.budget().charge(MemoryUse.BLOCKED, heldAskBytes() - chargedAskBytes);
+            host.budget().charge(MemoryUse.BLOCKED, heldAskBytes() - chargedAskBytes);
             chargedAskBytes = heldAskBytes();
         }
         stoppedBy = arrivedTells() + keptTells == 0 ? null : stoppedBy;
         int count = heldTells() + (stoppedBy == null ? 0 : arrivedTells() + keptTells);
         if (tellCharge == null && count > 0) {
-            tellCharge = new WaitingTellCharge(entities.budget(), entities.counters());
+            tellCharge = new WaitingTellCharge(host.budget(), host.counters());
         }
         if (tellCharge != null) {
             RequestObstacle reason = stoppedBy == null || isAwaitingLease() ? lastObstacle() : stoppedBy;
             int blockedBefore = tellCharge.blockedCount();
             int countBefore = tellCharge.count();
             tellCharge.update(reason, count, heldTellBytes() + (stoppedBy == null ? 0 : arrivedBytes()));
-            entities.addWaitingTells(count - countBefore, tellCharge.blockedCount() - blockedBefore);
+            host.addWaitingTells(count - countBefore, tellCharge.blockedCount() - blockedBefore);
         }
         return stoppedBy == null ? arrivedBytes() : 0;
     }

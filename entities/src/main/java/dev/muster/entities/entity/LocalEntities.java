@@ -41,7 +41,7 @@ import scala.concurrent.ExecutionContext;
  * The services and state shared by the entities of one type on this node, including the passivation policy and the
  * restart backoffs. Thread safe.
  */
-public final class LocalEntities {
+public final class LocalEntities implements InputQueue.Host {
     private static final Logger LOG = OneLineLogger.of(LocalEntities.class);
     private static final int DEFAULT_MAX_QUEUED_REQUESTS = 100_000;
     /** The maximum number of entities that are being activated for a scheduled wake-up at the same time. */
@@ -141,6 +141,11 @@ public final class LocalEntities {
         return typeContext;
     }
 
+    @Override
+    public boolean isWaitingForOtherRelease() {
+        return typeContext().rollout().isWaitingForOtherRelease();
+    }
+
     /** Returns whether a request, which may still be encoded, is declared to be a read. */
     boolean isQuery(Object request) {
         ProcessType process = typeContext.protocol().process();
@@ -184,7 +189,8 @@ public final class LocalEntities {
         return blockedTells.get() > 0;
     }
 
-    void addWaitingTells(int change, int changeOfBlocked) {
+    @Override
+    public void addWaitingTells(int change, int changeOfBlocked) {
         if (change != 0) {
             waitingTells.addAndGet(change);
         }
@@ -201,6 +207,7 @@ public final class LocalEntities {
         return lateAsks;
     }
 
+    @Override
     public MemoryBudget budget() {
         return budget;
     }
@@ -258,6 +265,7 @@ public final class LocalEntities {
         }
     }
 
+    @Override
     public ShardingStats counters() {
         return counters;
     }

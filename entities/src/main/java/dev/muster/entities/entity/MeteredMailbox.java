@@ -319,7 +319,7 @@ public abstract class MeteredMailbox extends MailboxRunner {
 
     final InputQueue getOrCreateQueue() {
         if (queue == null) {
-            queue = new InputQueue(entities);
+            queue = new InputQueue(entities.rejector(), entities);
         }
         return queue;
     }

@@ -21,7 +21,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -58,13 +57,13 @@ public class RequestQueue<I extends RequestQueue.Input> {
     public static final int MAX_ASKS = 1000;
 
     /** The time reserved for a failure to reach the caller before its timeout. */
-    private static final long MAX_MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
+    private static final long MAX_MARGIN_NANOS = Duration.ofMillis(300).toNanos();
 
     /** The queue is stalled if no held request has run for this long. */
-    private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long STALL_NANOS = Duration.ofSeconds(1).toNanos();
 
     /** Longer than the longest backoff between two attempts of a keyed ask. */
-    private static final long RESERVATION_NANOS = TimeUnit.SECONDS.toNanos(2);
+    private static final long RESERVATION_NANOS = Duration.ofSeconds(2).toNanos();
 
     private final Owner owner;
     private final Deque<I> arrived = new ArrayDeque<>();
@@ -361,8 +360,9 @@ public class RequestQueue<I extends RequestQueue.Input> {
             index(line, entry);
         }
         long remainingMillis = request.replyTo().remainingMillis();
-        long remainingNanos =
-                remainingMillis < 0 ? owner.askTimeout().toNanos() : TimeUnit.MILLISECONDS.toNanos(remainingMillis);
+        long remainingNanos = remainingMillis < 0
+                ? owner.askTimeout().toNanos()
+                : Math.min(remainingMillis, Long.MAX_VALUE / 1_000_000) * 1_000_000;
         entry.expiresAtNanos = owner.nanoTime() + remainingNanos - Math.min(MAX_MARGIN_NANOS, remainingNanos / 2);
         line.tellBytes += request.isTell() ? request.estimatedBytes() : 0;
         line.askBytes += request.isTell() ? 0 : request.estimatedBytes();
