@@ -65,9 +65,12 @@ public record LeaveView(
         return isHostedHere && keeps(typeName) ? List.of() : hosts;
     }
 
-    /** Returns whether a shard that stops here may start elsewhere at once. A rebalance can move one of a kept type too. */
+    /**
+     * Returns whether a shard that stops here may start elsewhere at once. A rebalance can move one of a kept type too,
+     * even to a host that is leaving.
+     */
     public boolean mayStartElsewhere(String typeName, Collection<NodeId> hosts) {
-        return hasNextOwner(typeName, hosts) || hasStayingHost(hosts);
+        return hasNextOwner(typeName, hosts) || hosts.stream().anyMatch(this::takesWork);
     }
 
     public boolean hasStayingHost(Collection<NodeId> hosts) {
