@@ -16,6 +16,7 @@ final class AccountHistory {
     private final NavigableSet<Integer> erasures = new TreeSet<>();
     private int state = HandlerRun.INITIAL_STATE;
     private int lastCommitted = -1;
+    private int lastUnclearErasure = -1;
     private @Nullable HandlerRun lastRun;
 
     AccountHistory(Consumer<String> onViolation) {
@@ -29,6 +30,21 @@ final class AccountHistory {
     /** Returns the run that has asked for an erasure, until that has committed or another handler has run. */
     Optional<HandlerRun> openErasure() {
         return Optional.ofNullable(lastRun).filter(run -> run.entry.work == Work.ERASE && !run.isCommitted);
+    }
+
+    /** Returns the last run if its write has several steps, because it erases the account or is the first since. */
+    Optional<HandlerRun> stepwiseWrite() {
+        return Optional.ofNullable(lastRun)
+                .filter(run -> run.entry.work == Work.ERASE
+                        || (run.isCommitted && run.stateSeen == HandlerRun.INITIAL_STATE && !erasures.isEmpty()));
+    }
+
+    void onWriteFailed(HandlerRun run) {
+        lastUnclearErasure = run.entry.work == Work.ERASE ? run.position : lastUnclearErasure;
+    }
+
+    boolean hasUnclearErasureSince(HandlerRun run) {
+        return lastUnclearErasure >= run.position;
     }
 
     void onCommitted(HandlerRun run) {

@@ -77,7 +77,8 @@ final class Ledger implements RoutedCluster.Observer {
                 }
             });
         });
-        store.setFailedCommitListener(entity -> historyOf(entity).openErasure().ifPresent(this::onWriteFailed));
+        store.setFailedCommitListener(
+                entity -> historyOf(entity).stepwiseWrite().ifPresent(this::onWriteFailed));
         store.addChangeListener((type, id, version, isErasure) -> {
             if (isErasure) {
                 historyOf(new EntityName(type, id)).openErasure().ifPresent(this::onCommitted);
@@ -127,6 +128,7 @@ final class Ledger implements RoutedCluster.Observer {
 
     private void onWriteFailed(HandlerRun run) {
         run.hasUnclearWrite = true;
+        historyOf(run.entry.recipient).onWriteFailed(run);
         note(() -> "the write of " + run + " fails");
     }
 
@@ -344,6 +346,17 @@ final class Ledger implements RoutedCluster.Observer {
 
     List<LedgerEntry> entries() {
         return entries;
+    }
+
+    /** Returns the runs that commit together with one. No virtual time passes between them. */
+    List<HandlerRun> groupOf(HandlerRun run) {
+        boolean usesGroups = run.entry.recipient.type().equals(LedgerRelease.ACCOUNT)
+                && LedgerRelease.of(run.instance.node).accounts().groupCommit();
+        return usesGroups
+                ? runs.stream()
+                        .filter(other -> other.instance == run.instance && other.nanos == run.nanos)
+                        .toList()
+                : List.of(run);
     }
 
     List<HandlerRun> runs() {

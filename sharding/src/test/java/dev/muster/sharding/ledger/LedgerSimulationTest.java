@@ -134,6 +134,11 @@ class LedgerSimulationTest {
     }
 
     @Test
+    void tells_stay_in_order_when_their_sender_moves_between_two_nodes_of_a_full_stop() {
+        assertThat(runPinned(5972, Profile.FULL)).isEmpty();
+    }
+
+    @Test
     void a_seed_repeats() {
         for (int seed = 1; seed <= 10; seed++) {
             assertThat(logOf(seed)).as("seed %d", seed).isEqualTo(logOf(seed));

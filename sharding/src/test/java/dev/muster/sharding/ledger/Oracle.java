@@ -22,8 +22,8 @@ final class Oracle {
     /** The part of a leave's budget in which it must keep working. It does not come from the code that is checked. */
     static final Duration WORKING_BUDGET = Duration.ofSeconds(45);
 
-    /** The manual's interval between two attempts to reach the store. An outage lasts until the next one. */
-    private static final long STORE_RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /** How long the work that an outage has delayed may take: a retry of the store, and then the longest pipe. */
+    private static final long AFTERMATH_NANOS = TimeUnit.SECONDS.toNanos(22);
 
     private final Ledger ledger;
     private final List<RoutedNode> nodes;
@@ -154,7 +154,7 @@ final class Oracle {
         if (entry.isInOutbox()) {
             return null;
         }
-        if (entry.hasUnclearWrite() || (entry.parentRun != null && entry.parentRun.hasUnclearWrite)) {
+        if (dependsOnUnclearWrite(entry)) {
             return RarePath.MISSING_AFTER_UNCLEAR_WRITE;
         }
         RoutedNode holder = ledger.custody().lastHolderOf(entry);
@@ -162,6 +162,15 @@ final class Oracle {
             return RarePath.MISSING_AFTER_CRASH;
         }
         return hasExhaustedBudget(holder) ? RarePath.MISSING_AFTER_EXHAUSTED_BUDGET : null;
+    }
+
+    /** That write is its own, that of the handler that has started it, or an erasure that may have ended its pipe. */
+    private boolean dependsOnUnclearWrite(LedgerEntry entry) {
+        HandlerRun parent = entry.parentRun;
+        return entry.hasUnclearWrite()
+                || (parent != null && ledger.groupOf(parent).stream().anyMatch(run -> run.hasUnclearWrite))
+                || (entry.mode == Mode.PIPE_RESULT
+                        && ledger.historyOf(entry.recipient).hasUnclearErasureSince(parent));
     }
 
     static boolean hasExhaustedBudget(RoutedNode node) {
@@ -184,21 +193,11 @@ final class Oracle {
                             || ledger.isAnyUnderWay(endNanos, endNanos, RarePath.LONG_PASSIVATION)
                             || (hasNoSuccessor
                                     && (ledger.isAnyUnderWay(
-                                                    endNanos - STORE_RETRY_NANOS, endNanos, RarePath.STORE_OUTAGE)
-                                            || ledger.isAnyUnderWay(endNanos, endNanos, RarePath.ENDLESS_LOOP)
-                                            || isPipeDelayedByOutage(node, endNanos))),
+                                                    endNanos - AFTERMATH_NANOS, endNanos, RarePath.STORE_OUTAGE)
+                                            || ledger.isAnyUnderWay(endNanos, endNanos, RarePath.ENDLESS_LOOP))),
                     "A leave used up its budget without a cause",
                     node);
         }
-    }
-
-    /** Returns whether a slow pipe is still running on a leaving node, because the store has kept its tell waiting. */
-    private boolean isPipeDelayedByOutage(RoutedNode node, long atNanos) {
-        return ledger.entries().stream()
-                .filter(pipe -> pipe.mode == Mode.PIPE_RESULT && pipe.origin.node() == node)
-                .filter(pipe -> pipe.sentNanos <= atNanos && !pipe.runs.isEmpty() && pipe.lastRun().nanos >= atNanos)
-                .anyMatch(pipe -> ledger.isAnyUnderWay(
-                        pipe.sentNanos - STORE_RETRY_NANOS, pipe.sentNanos, RarePath.STORE_OUTAGE));
     }
 
     /** Plain requests, keyed asks and outbox messages each keep the order in which one sender has sent them. */

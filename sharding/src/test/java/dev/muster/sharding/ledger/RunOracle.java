@@ -3,7 +3,6 @@ package dev.muster.sharding.ledger;
 import dev.muster.sharding.ledger.HandlerRun.Instance;
 import dev.muster.sharding.ledger.LedgerEntry.Mode;
 import dev.muster.sharding.ledger.LedgerEntry.Work;
-import java.util.List;
 
 /**
  * Checks how often handlers run. The result of a handler is never discarded, unless its attempt fails. Only then may its
@@ -51,7 +50,7 @@ final class RunOracle {
             ledger.count(RarePath.STORED_OR_RESENT_INPUT_RAN_AGAIN);
         } else if (earlier.isUnreadable && !entry.hasCaller()) {
             ledger.count(RarePath.TELL_RAN_AGAIN_AFTER_UNREADABLE_WRITE);
-        } else if (groupOf(earlier).size() > 1) {
+        } else if (ledger.groupOf(earlier).size() > 1) {
             ledger.count(RarePath.MEMBER_OF_FAILED_GROUP_RAN_AGAIN);
         } else {
             boolean hasMovedUnsent = !entry.hasCaller()
@@ -67,23 +66,12 @@ final class RunOracle {
     private boolean hasFailed(HandlerRun run) {
         Instance instance = run.instance;
         return run.nanos == instance.lastRunNanos
-                && (groupOf(run).stream()
+                && (ledger.groupOf(run).stream()
                                 .anyMatch(member -> member.hasThrown || member.isUnreadable || member.hasUnclearWrite)
                         || instance.node.hasCrashed()
                         || Oracle.hasExhaustedBudget(instance.node)
                         || ledger.isAnyUnderWay(run.nanos, instance.replacedNanos, RarePath.STORE_OUTAGE)
                         || ledger.incidents(RarePath.LEASE_EXPIRY, run.nanos, instance.replacedNanos)
                                 .anyMatch(expiry -> expiry.subject() == instance.node));
-    }
-
-    /** Returns the runs that commit together with one. No virtual time passes between them. */
-    private List<HandlerRun> groupOf(HandlerRun run) {
-        boolean usesGroups = run.entry.recipient.type().equals(LedgerRelease.ACCOUNT)
-                && LedgerRelease.of(run.instance.node).accounts().groupCommit();
-        return usesGroups
-                ? ledger.runs().stream()
-                        .filter(other -> other.instance == run.instance && other.nanos == run.nanos)
-                        .toList()
-                : List.of(run);
     }
 }
