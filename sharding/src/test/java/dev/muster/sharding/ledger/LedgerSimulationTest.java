@@ -138,6 +138,14 @@ class LedgerSimulationTest {
         assertThat(runPinned(5972, Profile.FULL)).isEmpty();
     }
 
+    /** The course of the last seed depends on what its JVM has run before. */
+    @Test
+    void keyed_asks_stay_in_order_when_their_reservations_end_with_their_shard() {
+        for (int seed : List.of(5661, 5600, 5661)) {
+            assertThat(runPinned(seed, Profile.FULL)).isEmpty();
+        }
+    }
+
     @Test
     void a_seed_repeats() {
         for (int seed = 1; seed <= 10; seed++) {

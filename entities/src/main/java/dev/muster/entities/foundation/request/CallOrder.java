@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * flight, the oldest is sent again after its backoff. When the entity accepts a call, the others follow in order. If
  * a later call was already on its way and has been accepted, a refused one is <em>overtaken</em>, and fails.
  *
- * <p>A call whose attempt has timed out, or whose place the entity reserves, is repeated without this class.
+ * <p>A call whose place the entity <em>reserves</em> does not wait. The reservation is lost if the shard stops, so the
+ * retry of a later call takes it along, in order. A call whose attempt has timed out is repeated without this class.
  *
  * <p>Two objects are equal if they are for the same sender and entity. Thread safe.
  */
@@ -46,6 +47,10 @@ final class CallOrder {
     /** Null until a call has had to wait. */
     @GuardedBy("this")
     private @Nullable Waiting waiting;
+
+    /** The reserved calls that are between two attempts. Null until there has been one. */
+    @GuardedBy("this")
+    private @Nullable NavigableSet<Member> reserved;
 
     /** The part of a call that its {@link CallOrder} maintains, under its own lock. */
     static class Member {
@@ -123,6 +128,20 @@ final class CallOrder {
         waiting.calls.add(call);
     }
 
+    synchronized void onReserved(Member call) {
+        reserved = reserved == null ? new TreeSet<>(POSITIONS) : reserved;
+        reserved.add(call);
+    }
+
+    /** Removes and returns the oldest reserved call that has to be sent before the retry of another, or null. */
+    synchronized @Nullable Member pollReservedBefore(Member call) {
+        if (reserved == null) {
+            return null;
+        }
+        reserved.remove(call);
+        return reserved.headSet(call, false).pollFirst();
+    }
+
     /** Records that a call may have taken effect, so that no earlier one may be sent for the first time. */
     synchronized void onAccepted(Member call) {
         lastAccepted = call.position - lastAccepted > 0 ? call.position : lastAccepted;
@@ -175,6 +194,9 @@ final class CallOrder {
 
     /** Records that a call is being sent, whether or not it was waiting. */
     synchronized void onSentOutOfTurn(Member call) {
+        if (reserved != null) {
+            reserved.remove(call);
+        }
         if (waiting != null && waiting.calls.remove(call)) {
             setInFlight(call, true);
         }
@@ -185,6 +207,9 @@ final class CallOrder {
         setInFlight(call, false);
         if (waiting != null) {
             waiting.calls.remove(call);
+        }
+        if (reserved != null) {
+            reserved.remove(call);
         }
         members = members == 1 ? -1 : members - 1;
         return members < 0;

@@ -107,9 +107,25 @@ public final class RetryingAsk<R> extends CallOrder.Member {
     }
 
     private void startAttemptAfter(int previous) {
+        CallOrder order = order();
+        if (order != null && previous > 0 && previous == latestAttempt.get()) {
+            sendEarlierReserved(order);
+        }
         // The caller may have canceled or completed the result.
         if (!result.isDone() && latestAttempt.compareAndSet(previous, previous + 1)) {
             startAttempt(null).whenComplete((reply, failure) -> onAttemptCompleted(previous + 1, reply, failure));
+        }
+    }
+
+    private void sendEarlierReserved(CallOrder order) {
+        for (CallOrder.Member next = order.pollReservedBefore(this);
+                next != null;
+                next = order.pollReservedBefore(this)) {
+            RetryingAsk<?> call = (RetryingAsk<?>) next;
+            int number = call.latestAttempt.get();
+            if (number != GIVEN_UP) {
+                call.startAttemptAfter(number);
+            }
         }
     }
 
@@ -186,6 +202,9 @@ public final class RetryingAsk<R> extends CallOrder.Member {
                 && (isRetried || typed.reason() == FailureReason.OVERTAKEN);
         if (!wasRefused || isReserved) {
             order.onAccepted(this);
+        }
+        if (isReserved) {
+            order.onReserved(this);
         }
         hasTimedOut |= failure instanceof AskTimeout;
         if (failure != null && isRetried && !isReserved && !hasTimedOut) {

@@ -67,6 +67,21 @@ class CallOrderTest {
     }
 
     @Test
+    void a_retry_takes_only_the_earlier_reserved_calls_along_in_order() {
+        Member third = send();
+        Member fourth = send();
+        order.onReserved(fourth);
+        order.onReserved(second);
+        order.onReserved(third);
+        order.onReserved(first);
+
+        assertThat(order.pollReservedBefore(third)).isSameAs(first);
+        assertThat(order.pollReservedBefore(third)).isSameAs(second);
+        assertThat(order.pollReservedBefore(third)).isNull();
+        assertThat(order.pollReservedBefore(fourth)).isNull();
+    }
+
+    @Test
     void it_closes_with_its_last_call() {
         assertThat(order.leave(first)).isFalse();
         assertThat(order.leave(second)).isTrue();
