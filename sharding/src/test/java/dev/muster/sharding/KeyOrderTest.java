@@ -9,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The retries of refused asks with a key never change the order in which one sender has made them. */
@@ -86,6 +87,24 @@ class KeyOrderTest {
         app.advance(TIMEOUT);
 
         assertAllCommittedInOrder();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"STORE_FAILURE", "UNKNOWN_WRITE_OUTCOME", "LATE_COMMIT", "LOST_LEASE"})
+    void calls_that_are_on_their_way_when_the_entity_stops_do_not_make_earlier_ones_fail(InjectedFault fault) {
+        start(1);
+        app.injectFaults(fault);
+
+        for (int step = 0; step < 500; step++) {
+            append(1);
+            app.advance(Duration.ofMillis(step % 8 == 0 ? 100 : 1));
+        }
+        app.stopFaults();
+        app.advance(TIMEOUT);
+
+        assertThat(calls).allSatisfy(call -> assertThat(call).isCompleted());
+        assertThat(committed).isSorted();
+        assertThat(app.state(Log.class, "log")).isEqualTo(500);
     }
 
     private void start(int nodes) {

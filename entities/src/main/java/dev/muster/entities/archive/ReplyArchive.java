@@ -139,7 +139,7 @@ public final class ReplyArchive {
 
     /** An archive that has no usable marks lasts only as long as its replies. */
     private boolean hasExpired(ArchiveHead stored) {
-        return isIndexDamaged || stored.hasFirstFormat()
+        return (isIndexDamaged || stored.hasFirstFormat())
                 ? BlobNumbers.millisOf(stored.number()) < replyCutoffMillis()
                 : stored.latestUsedAtMillis() < markCutoffMillis();
     }

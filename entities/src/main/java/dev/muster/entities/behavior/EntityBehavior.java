@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The next state is computed before the write, so an event that cannot be applied is never stored. A handler's side
  * effects (messages, timers and pipes) are released only after its write has committed. A handler that throws, or whose
- * write is rejected, has no effect. While {@value #MAX_PENDING_PIPES} pipes are pending, the host rejects new asks and
+ * write is rejected, has no effect. While {@value #MAX_PENDING_PIPES} pipes are pending, the host rejects plain asks and
  * lets tells wait; see {@link #overloadReason}.
  *
  * <p>Not thread safe, except where a method documents it. The entity instance owns this object.

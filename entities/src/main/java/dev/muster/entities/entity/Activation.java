@@ -392,38 +392,36 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
     private boolean tryHandleNext(InputQueue queue) {
         // A dormant entity holds only reads, because any other request would have revived it.
         QueuedInput unblocked = (isActive() || isDormant()) && !queue.isAwaitingLease() ? queue.pollHeld() : null;
-        QueuedInput arrived = unblocked == null ? queue.poll() : null;
-        if (unblocked != null) {
-            ThreadProgress.beginInput(this);
-            handleUnblocked(EntityInput.of(unblocked));
-        } else if (arrived != null && startsGroup(arrived, queue)) {
-            handleAsGroup(EntityInput.of(arrived), queue);
-        } else if (arrived != null) {
-            dispatch(EntityInput.of(arrived));
+        QueuedInput next = unblocked == null ? queue.poll() : unblocked;
+        if (next == null) {
+            return false;
         }
-        return unblocked != null || arrived != null;
-    }
-
-    private boolean startsGroup(QueuedInput first, InputQueue queue) {
-        return entities().typeContext().usesGroupCommit()
+        boolean isHeld = unblocked != null;
+        if (entities().typeContext().usesGroupCommit()
                 && isActive()
-                && queue.obstacle() == null
-                && Commit.canJoin(first)
-                && Commit.canJoin(queue.peek());
+                && Commit.canJoin(next)
+                && Commit.canJoin(peekForGroup(queue, isHeld))) {
+            handleAsGroup(next, isHeld, queue);
+        } else {
+            handleNext(next, isHeld);
+        }
+        return true;
     }
 
-    /** Handles stashed requests until their {@link Commit} is full, and starts it. */
+    /** A group consists either of held requests or of arrived ones that have none ahead of them. */
+    private static @Nullable QueuedInput peekForGroup(InputQueue queue, boolean isHeld) {
+        return isHeld ? queue.peekHeld() : queue.obstacle() == null ? queue.peek() : null;
+    }
+
+    /** Handles waiting requests until their {@link Commit} is full, and starts it. */
     @SuppressWarnings("ReferenceEquality") // identity tells the current instance from an earlier one
-    private void handleAsGroup(EntityInput first, InputQueue queue) {
+    private void handleAsGroup(QueuedInput first, boolean isHeld, InputQueue queue) {
         EntityInstance grouping = requireInstance();
         grouping.turns().openGroup();
-        dispatch(first);
-        while (instance == grouping
-                && isActive()
-                && queue.obstacle() == null
-                && grouping.turns().canGroupTake(queue.peek())) {
+        handleNext(first, isHeld);
+        while (instance == grouping && isActive() && grouping.turns().canGroupTake(peekForGroup(queue, isHeld))) {
             onInputEnded(); // Only the last member's time includes the commit, so the average is that of a member.
-            dispatch(EntityInput.of(Objects.requireNonNull(queue.poll())));
+            handleNext(isHeld ? queue.pollPeeked() : Objects.requireNonNull(queue.poll()), isHeld);
         }
         if (instance == grouping) {
             try {
@@ -435,9 +433,14 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
         }
     }
 
-    private void handleUnblocked(EntityInput input) {
+    private void handleNext(QueuedInput input, boolean isHeld) {
+        if (!isHeld) {
+            dispatch(EntityInput.of(input));
+            return;
+        }
+        ThreadProgress.beginInput(this);
         try {
-            handle(input);
+            handle(EntityInput.of(input));
         } catch (EntityFailure failure) {
             onHandlerFailed(failure);
         }

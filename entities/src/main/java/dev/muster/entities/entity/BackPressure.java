@@ -67,11 +67,11 @@ final class BackPressure {
             EntityBehavior behavior,
             @Nullable DeliveryTracker tracker,
             @Nullable RequestQueue<?> queue) {
+        String overload = behavior.overloadReason();
+        if (overload != null) {
+            return new Blocker(RequestObstacle.PIPES, overload, () -> behavior.overloadReason() == null);
+        }
         if (request.isTell()) {
-            String overload = behavior.overloadReason();
-            if (overload != null) {
-                return new Blocker(RequestObstacle.PIPES, overload, () -> behavior.overloadReason() == null);
-            }
             ReceiverWait wait = findFullReceiver(type, behavior, queue != null && queue.breaksCycle(request));
             if (wait != null) {
                 return Blocker.forReceiver(wait);
@@ -87,16 +87,18 @@ final class BackPressure {
     }
 
     /**
-     * Returns whether a request is only throttled, and may run now. A receiver of the outbox may need the reply to its ask
-     * in order to make room. A tell that cannot move with its stopping shard would be lost, whereas its messages can wait
+     * Returns whether a request may run although the outbox is full. A receiver of the outbox may need the reply to its ask
+     * in order to make room, so that is only throttled. A tell that cannot move with its stopping shard would be lost, whereas its messages can wait
      * in the store.
      */
     private boolean hasRoom(RequestDelivery request, Outbox outbox, @Nullable RequestQueue<?> queue) {
+        if (request.isTell()) {
+            return queue != null && queue.isOverdue();
+        }
         int sender = SenderHash.of(request);
-        boolean isExempt = request.isTell()
-                ? queue != null && queue.isOverdue()
-                : sender != SenderHash.NO_ENTITY && outbox.hasReceiver(receiver -> SenderHash.of(receiver) == sender);
-        return isExempt && outbox.acceptsOverflow(platform.currentTimeMillis());
+        return sender != SenderHash.NO_ENTITY
+                && outbox.hasReceiver(receiver -> SenderHash.of(receiver) == sender)
+                && outbox.acceptsOverflow(platform.currentTimeMillis());
     }
 
     /** Each entity may exceed a receiver's limit once. So that many together cannot, a full node allows none to begin. */

@@ -104,6 +104,7 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
 
     /** Refuses a request whose turn has come without a node lease, unless it can be held. */
     final void holdOrRefuse(RequestDelivery delivery) {
+        shard.refusedKeys().add(delivery);
         if (!tryHoldForLease(delivery)) {
             entities().rejector().rejectNoLease(delivery.replyTo(), delivery.label(), "nothing was done");
         }
@@ -228,7 +229,9 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
             handledAsks = handledAsks == null ? Collections.newSetFromMap(new IdentityHashMap<>(2)) : handledAsks;
             handledAsks.add(delivery);
         }
-        putBack(delivery);
+        InputQueue queue = getOrCreateQueue();
+        queue.onRequestAdded();
+        queue.putBackFirst(newRequest(delivery));
     }
 
     final boolean isHandledAsk(RequestDelivery delivery) {

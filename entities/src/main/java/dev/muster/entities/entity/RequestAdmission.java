@@ -76,9 +76,10 @@ public final class RequestAdmission {
             handlePipeResult(delivery, instance);
             return;
         }
-        String overloadReason = instance.behavior().overloadReason();
-        boolean mayWait = delivery.isTell() && instance.behavior().environment().waitsForOutbox();
-        if (overloadReason != null && delivery.key() == null && !mayWait) {
+        boolean waitsForPipes = (delivery.isTell() || delivery.key() instanceof IdempotencyKey)
+                && instance.behavior().environment().waitsForOutbox();
+        String overloadReason = waitsForPipes ? null : instance.behavior().overloadReason();
+        if (overloadReason != null && delivery.key() == null) {
             rejectOverloaded(delivery, overloadReason, instance);
             return;
         }

@@ -66,6 +66,10 @@ final class RequestInput extends EntityInput {
         if (tryHandBack != null && tryHandBack.test(delivery)) {
             return true;
         }
+        if (!mailbox.shard().refusedKeys().admit(delivery)) {
+            refuse(mailbox, Refusal.STOPPED, null);
+            return true;
+        }
         return mailbox.tryFollowHeldTells(delivery);
     }
 
@@ -137,6 +141,7 @@ final class RequestInput extends EntityInput {
     @Override
     public void refuse(EntityMailbox mailbox, Refusal refusal, @Nullable Throwable cause) {
         RequestRejector rejector = mailbox.entities().rejector();
+        mailbox.shard().refusedKeys().add(delivery);
         if (mailbox.takeHandledAsk(delivery)) {
             rejector.rejectStoppedAfterHandler(delivery);
             return;

@@ -95,6 +95,7 @@ public final class RequestTurn extends Turn {
 
     @Override
     void onStopped() {
+        instance().mailbox().shard().refusedKeys().add(delivery);
         instance().mailbox().entities().rejector().rejectStoppedAfterHandler(delivery);
     }
 
@@ -254,6 +255,7 @@ public final class RequestTurn extends Turn {
         if (delivery.isTell()) {
             instance().mailbox().entities().rejector().dropTell(text);
         }
+        instance().mailbox().shard().refusedKeys().add(delivery);
         delivery.replyTo().fail(ReplyStatus.WRITE_FAILED, text);
     }
 }

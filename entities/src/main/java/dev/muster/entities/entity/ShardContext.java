@@ -4,6 +4,7 @@ import dev.muster.entities.delivery.WakeupScheduleActor;
 import dev.muster.entities.foundation.request.RequestDelivery;
 import dev.muster.entities.keyed.KeyedRequests;
 import dev.muster.entities.keyed.RecentOutcomes;
+import dev.muster.entities.keyed.RefusedKeys;
 import dev.muster.entities.keyed.UnstoredReplies;
 import dev.muster.entities.lifecycle.HandOffDeadlines;
 import dev.muster.sharding.Remember;
@@ -23,6 +24,7 @@ public final class ShardContext {
     private final KeyedRequests keyedRequests;
     private final RecentOutcomes recentOutcomes;
     private final UnstoredReplies unstoredReplies;
+    private final RefusedKeys refusedKeys = new RefusedKeys();
     private final UnreadableEntities unreadableEntities;
     private volatile Consumer<Object> wakeupSchedule = this::tellOwner;
 
@@ -69,6 +71,10 @@ public final class ShardContext {
 
     public UnstoredReplies unstoredReplies() {
         return unstoredReplies;
+    }
+
+    RefusedKeys refusedKeys() {
+        return refusedKeys;
     }
 
     public UnreadableEntities unreadableEntities() {

@@ -197,6 +197,20 @@ public class RequestQueue<I extends RequestQueue.Input> {
         }
     }
 
+    /** Like {@link #putBack}, for a member of a failed group, which has been ahead of the held requests too. */
+    public final void putBackFirst(I input) {
+        Held<I> line = held;
+        RequestDelivery request = Objects.requireNonNull(input.request());
+        if (line == null || isRunning(request) || !request.isFromCaller()) {
+            putBack(input);
+            return;
+        }
+        Entry<I> entry = add(line, input, kindOf(line, request, false));
+        if (entry != null) {
+            moveToFront(line, List.of(entry));
+        }
+    }
+
     public final @Nullable I peek() {
         return arrived.peek();
     }
@@ -436,11 +450,7 @@ public class RequestQueue<I extends RequestQueue.Input> {
         if (line == null) {
             return null;
         }
-        if (line.running != null) {
-            line.lastProgressNanos = owner.nanoTime();
-            line.cycle.onProgress();
-            remove(line, line.running);
-        }
+        finishRunning(line);
         for (Entry<I> first = line.first(); first != null; first = line.first()) {
             line.firstSender = first.sender;
             if (removeIfExpired(line, first)) {
@@ -463,6 +473,34 @@ public class RequestQueue<I extends RequestQueue.Input> {
         }
         held = line.overtakenKeys.isEmpty() ? null : line;
         return null;
+    }
+
+    /** Returns the held request behind the one that is being handled, or null if there is none that could follow at once. */
+    public final @Nullable I peekHeld() {
+        Held<I> line = held;
+        if (line == null || line.running == null || line.blocker != null) {
+            return null;
+        }
+        Entry<I> next = line.entries.stream().skip(1).findFirst().orElse(null);
+        return next == null || next.isReserved || hasExpired(next) ? null : next.input;
+    }
+
+    /** Returns the request that {@link #peekHeld} has just returned, like {@link #pollHeld}. */
+    public final I pollPeeked() {
+        Held<I> line = Objects.requireNonNull(held);
+        finishRunning(line);
+        Entry<I> first = Objects.requireNonNull(line.first());
+        line.firstSender = first.sender;
+        line.running = first;
+        return first.input;
+    }
+
+    private void finishRunning(Held<I> line) {
+        if (line.running != null) {
+            line.lastProgressNanos = owner.nanoTime();
+            line.cycle.onProgress();
+            remove(line, line.running);
+        }
     }
 
     private @Nullable I pollQuery(Held<I> line) {
@@ -505,10 +543,7 @@ public class RequestQueue<I extends RequestQueue.Input> {
 
     /** Fails an ask whose time is up, and returns whether it was removed. A keyed one stays, to reserve its position. */
     private boolean removeIfExpired(Held<I> line, Entry<I> entry) {
-        RequestDelivery request = entry.request();
-        if (request.isTell()
-                || (owner.nanoTime() - entry.expiresAtNanos < 0
-                        && (entry.isReserved || !request.replyTo().isFinished()))) {
+        if (!hasExpired(entry)) {
             return false;
         }
         boolean reserves = entry.key() != null && !entry.isReserved;
@@ -524,6 +559,13 @@ public class RequestQueue<I extends RequestQueue.Input> {
             remove(line, entry);
         }
         return !reserves;
+    }
+
+    private boolean hasExpired(Entry<I> entry) {
+        RequestDelivery request = entry.request();
+        return !request.isTell()
+                && (owner.nanoTime() - entry.expiresAtNanos >= 0
+                        || (!entry.isReserved && request.replyTo().isFinished()));
     }
 
     /** The attempt of a reserved position has failed before. */
@@ -551,14 +593,18 @@ public class RequestQueue<I extends RequestQueue.Input> {
                 .findFirst()
                 .orElse(null);
         if (promoted != null) {
-            List<Entry<I>> all = List.copyOf(line.entries);
-            all.forEach(entry -> entry.isPromoted = false);
+            line.entries.forEach(entry -> entry.isPromoted = false);
             promoted.forEach(entry -> entry.isPromoted = true);
-            line.entries.clear();
-            line.entries.addAll(promoted);
-            line.entries.addAll(all);
+            moveToFront(line, promoted);
         }
         return promoted != null;
+    }
+
+    private void moveToFront(Held<I> line, List<Entry<I>> entries) {
+        List<Entry<I>> all = List.copyOf(line.entries);
+        line.entries.clear();
+        line.entries.addAll(entries);
+        line.entries.addAll(all);
     }
 
     /** Returns the tells of an entity that come before any other request that it may have sent. */

@@ -1,6 +1,7 @@
 package dev.muster.entities.foundation.request;
 
 import dev.muster.membership.marker.GuardedBy;
+import dev.muster.sharding.Overloaded;
 import java.util.Comparator;
 import java.util.NavigableSet;
 import java.util.Objects;
@@ -33,6 +34,9 @@ final class CallOrder {
     @GuardedBy("this")
     private int lastAccepted;
 
+    @GuardedBy("this")
+    private int lastTimedOut;
+
     /** The number of calls that have not completed, or -1 once the last has. */
     @GuardedBy("this")
     private int members;
@@ -58,6 +62,7 @@ final class CallOrder {
         private int position;
         private boolean isInFlight;
         private boolean isAwaited;
+        private boolean wasOverloaded;
 
         /** Declares, before the first attempt, that the caller blocks, so that all later calls are those of other threads. */
         public final void markAwaited() {
@@ -122,6 +127,7 @@ final class CallOrder {
     /** Makes a call wait. */
     synchronized void onRefused(Member call, Throwable refusal) {
         setInFlight(call, false);
+        call.wasOverloaded = refusal instanceof Overloaded;
         waiting = waiting == null ? new Waiting(refusal) : waiting;
         waiting.lastRefusal = refusal;
         waiting.wasRefusedInRelease = true;
@@ -145,6 +151,11 @@ final class CallOrder {
     /** Records that a call may have taken effect, so that no earlier one may be sent for the first time. */
     synchronized void onAccepted(Member call) {
         lastAccepted = call.position - lastAccepted > 0 ? call.position : lastAccepted;
+    }
+
+    /** Records a call that may be in the queue for which an earlier one had no room. A stopped entity has refused it too. */
+    synchronized void onTimedOut(Member call) {
+        lastTimedOut = call.position - lastTimedOut > 0 ? call.position : lastTimedOut;
     }
 
     /** Ends the attempt of a call that does not wait. Returns true if the caller has to {@link #release} the others. */
@@ -175,7 +186,8 @@ final class CallOrder {
     }
 
     synchronized boolean isOvertaken(Member call) {
-        return !call.isAwaited && lastAccepted - call.position > 0;
+        return !call.isAwaited
+                && (lastAccepted - call.position > 0 || (call.wasOverloaded && lastTimedOut - call.position > 0));
     }
 
     /** Decides about a waiting call whose backoff has ended. One that may have run has to be sent even if it is late. */

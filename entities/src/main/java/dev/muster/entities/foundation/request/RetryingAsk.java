@@ -200,13 +200,15 @@ public final class RetryingAsk<R> extends CallOrder.Member {
         boolean wasRefused = failure instanceof EntityException typed
                 && typed.outcome() == RequestOutcome.NOT_APPLIED
                 && (isRetried || typed.reason() == FailureReason.OVERTAKEN);
-        if (!wasRefused || isReserved) {
+        if (failure instanceof AskTimeout) {
+            hasTimedOut = true;
+            order.onTimedOut(this);
+        } else if (!wasRefused || isReserved) {
             order.onAccepted(this);
         }
         if (isReserved) {
             order.onReserved(this);
         }
-        hasTimedOut |= failure instanceof AskTimeout;
         if (failure != null && isRetried && !isReserved && !hasTimedOut) {
             order.onRefused(this, failure);
             return true;
