@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.muster.build.Seeds;
+import dev.muster.entities.delivery.DeliveryEntry.RepliesArchived;
+import dev.muster.entities.delivery.DeliveryRecord;
 import dev.muster.membership.store.Snapshot;
 import dev.muster.sharding.testkit.simulation.StoredData;
 import java.time.Duration;
@@ -411,6 +413,34 @@ class KeyRetentionTest {
         kind.erase(kit);
 
         assertRefusedAcrossRestart(kind);
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    <E extends Entity<E>> void marks_are_archived_if_every_keyed_write_is_an_erasure(Kind<E> kind) {
+        EntityRef<E> entity = kit.entity(kind.type(), "id");
+        for (int number = 0; number < MANY; number++) {
+            entity.once("erase-" + number).await(kind.erase());
+        }
+        kit.restart();
+
+        DeliveryRecord tombstone = kit.cluster()
+                .store()
+                .dataOf(kind.type().getSimpleName() + "|id")
+                .tombstone()
+                .orElseThrow();
+        assertThat(tombstone.entries().stream()
+                        .filter(RepliesArchived.class::isInstance)
+                        .flatMap(entry -> ((RepliesArchived) entry).marks().groups().stream())
+                        .mapToInt(group -> group.hashes().length)
+                        .sum())
+                .isBetween(1, MAX_REPLIES - 1);
+        assertThat(archiveOf(kind)).as("replaced blocks are deleted").hasSize(1);
+        for (int number = 0; number < MANY; number++) {
+            String key = "erase-" + number;
+            assertThatExceptionOfType(RequestForgotten.class).isThrownBy(() -> kind.addOnce(kit, key, kit.now()));
+        }
+        assertThat(kind.addOnce(kit, "new", kit.now())).isEqualTo(1);
     }
 
     /** The key with the number n must be the entity's request n + 1. */

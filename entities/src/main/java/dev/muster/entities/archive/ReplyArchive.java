@@ -91,6 +91,7 @@ public final class ReplyArchive {
     private @Nullable Search lastSearch;
     private @Nullable Waiter waiter;
     private boolean isBusy;
+    private boolean archivesMarksFirst;
     /** Whether this instance has deleted the blocks that earlier ones may have abandoned. */
     private boolean hasSweptIndex;
     /** Whether a block of the index is lost. The next instance looks for it again. */
@@ -134,7 +135,19 @@ public final class ReplyArchive {
 
     /** Returns whether a request can be decided and handled without {@link #prepare}. */
     public boolean isReady(IdempotencyKey key) {
-        return replies.find(key) != null || (!replies.isBackedUp() && canLookUp(key));
+        return replies.find(key) != null || (!replies.isBackedUp() && !isAwaitingMarks() && canLookUp(key));
+    }
+
+    /**
+     * Makes keyed requests wait, until the next commit, while there are too many marks. An erased entity needs this, because
+     * a further erasure would end the instance before a copy in the background could commit.
+     */
+    public void archiveMarksFirst() {
+        archivesMarksFirst = true;
+    }
+
+    private boolean isAwaitingMarks() {
+        return archivesMarksFirst && !isIndexDamaged && replies.proposal() == null && replies.needsArchiving();
     }
 
     /** An archive that has no usable marks lasts only as long as its replies. */
@@ -210,6 +223,7 @@ public final class ReplyArchive {
 
     /** Deletes what a committed write no longer refers to, and archives replies and marks if there are too many. */
     public void afterCommit() {
+        archivesMarksFirst = false;
         ArchiveHead previous = committed;
         committed = replies.head();
         if (!Objects.equals(previous, committed)) {
@@ -241,6 +255,16 @@ public final class ReplyArchive {
         }
         hasSweptIndex = true;
         replacedBlocks.stream().filter(number -> number >= sweptBelow).forEach(indexBlobs::delete);
+    }
+
+    /** Deletes the blocks that an erasure has replaced, if its tombstone has committed the proposed head. */
+    public void afterErasure(@Nullable ArchiveHead stored) {
+        if (stored != null
+                && head != null
+                && stored.number() == head.number()
+                && (committed == null || committed.number() != stored.number())) {
+            deleteUnusedBlocks();
+        }
     }
 
     /**

@@ -19,13 +19,15 @@ record ArchivedReplies(EntityInstance instance, ReplyArchive archive) {
             return null;
         }
         EntityMailbox mailbox = instance.mailbox();
-        return new ArchivedReplies(
-                instance,
-                new ReplyArchive(
-                        replies,
-                        mailbox.name(),
-                        instance.storage().store(),
-                        step -> mailbox.tell(new EntityStorage.Continuation(instance.storage(), step))));
+        ReplyArchive archive = new ReplyArchive(
+                replies,
+                mailbox.name(),
+                instance.storage().store(),
+                step -> mailbox.tell(new EntityStorage.Continuation(instance.storage(), step)));
+        if (instance.storage().isErased()) {
+            archive.archiveMarksFirst();
+        }
+        return new ArchivedReplies(instance, archive);
     }
 
     private static @Nullable StoredReplies repliesOf(EntityInstance instance) {

@@ -10,6 +10,7 @@ import dev.muster.entities.behavior.StateGuard;
 import dev.muster.entities.delivery.ArchiveLookup;
 import dev.muster.entities.delivery.DeliveryState;
 import dev.muster.entities.delivery.Outbox;
+import dev.muster.entities.delivery.StoredReplies;
 import dev.muster.entities.delivery.StoredReply;
 import dev.muster.entities.entity.MailboxFeature.Need;
 import dev.muster.entities.foundation.memory.HeapWalk;
@@ -312,6 +313,13 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
         }
         if (archive != null) {
             archive.archive().afterCommit();
+        }
+    }
+
+    /** Lets the archive of replies follow an erasure that has committed, and has left these replies and marks. */
+    void updateArchiveAfterErasure(@Nullable StoredReplies remains) {
+        if (archive != null && remains != null) {
+            archive.archive().afterErasure(remains.head());
         }
     }
 

@@ -101,6 +101,7 @@ final class Erasure {
     void complete() {
         DeliveryTracker remains = instance.newTracker();
         remains.restore(tombstone);
+        instance.updateArchiveAfterErasure(remains.replies());
         instance.discardArchive(tombstone.isEmpty());
         if (!keepsEvents) {
             mailbox.deletionHold().onEventsDeleted(mailbox.entityId());
