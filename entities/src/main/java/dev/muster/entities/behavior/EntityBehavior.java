@@ -592,6 +592,11 @@ public final class EntityBehavior {
         return runUserCode(() -> interpretIdempotent(new Effect.Done()));
     }
 
+    /** Returns whether the pending write stores the start mark of a request whose reply is deferred. */
+    public boolean hasPendingStartMark() {
+        return pendingWrite != null && pendingWrite.precomputedReply() instanceof BehaviorOutput.DeferReply;
+    }
+
     /** Returns the outbox messages and reminder changes that the handler attached to the pending write. */
     public List<DeliveryEntry> pendingDeliveryEntries() {
         return pendingWrite == null ? List.of() : pendingWrite.deliveryEntries();

@@ -2,12 +2,14 @@ package dev.muster.entities.entity;
 
 import dev.muster.entities.lifecycle.StoreResult;
 import dev.muster.entities.storage.EntityStorage;
+import dev.muster.entities.storage.EntityStorage.WriteOutcome;
 import dev.muster.membership.retry.Backoff;
 
 /**
  * A write that the store has failed, and that waits as it is, because a restart would repeat or lose the work of its
  * instance. Before each further attempt, it takes the store's fence again, after which no earlier attempt can land. If
- * the stored version has changed, or a move has waited until the stop deadline, the write fails like any other.
+ * the store proves that one has landed already, the write counts as committed. If the stored version has changed without
+ * that proof, or a move has waited until the stop deadline, the write fails like any other.
  *
  * <p>The entity counts as writing meanwhile, and each failure reaches it as a report of its storage. Not thread safe.
  */
@@ -52,12 +54,15 @@ final class KeptWrite {
             startAttempt();
             return;
         }
-        storage.rewindTo(versionBefore, isUnchanged -> {
-            if (isUnchanged) {
+        storage.rewindTo(versionBefore, outcome -> {
+            if (outcome == WriteOutcome.NOT_STORED) {
                 attempts++;
                 startAttempt();
+            } else if (outcome == WriteOutcome.STORED && mailbox.entities().hasLease()) {
+                isAwaitingRetry = false;
+                mailbox.tell(new EntityStorage.Report(storage, StoreResult.SUCCEEDED, null));
             } else {
-                isGivenUp = true;
+                isGivenUp = outcome == WriteOutcome.UNKNOWN;
                 reportFailure(cause);
             }
         });

@@ -30,6 +30,7 @@ public final class RequestTurn extends Turn {
     private boolean isRefused;
 
     private boolean hasSentRequest;
+    private boolean storesStartMark;
 
     RequestTurn(EntityInstance instance, RequestDelivery delivery, Class<?> requestType) {
         super(instance, delivery);
@@ -154,9 +155,10 @@ public final class RequestTurn extends Turn {
         return hasActedOutside() && delivery.key() == null && !delivery.isTell();
     }
 
+    /** A start mark that is stored refuses every copy, so only this turn can still start the request's pipe. */
     @Override
     protected boolean keepsResult() {
-        return delivery.isTell() || (hasActedOutside() && delivery.key() != null);
+        return delivery.isTell() || storesStartMark || (hasActedOutside() && delivery.key() != null);
     }
 
     private List<BehaviorOutput> receive(Object request) {
@@ -164,6 +166,7 @@ public final class RequestTurn extends Turn {
         List<BehaviorOutput> result = callHandler(request);
         onHandlerReturned();
         hasSentRequest = instance().behavior().sideEffects().hasSentRequest();
+        storesStartMark = instance().behavior().hasPendingStartMark();
         TellBackPressure backPressure = instance().behavior().sideEffects().tellBackPressure();
         ReceiverWait filled = backPressure == null ? null : backPressure.findReceiverFilledBy(requestType);
         if (filled != null) {

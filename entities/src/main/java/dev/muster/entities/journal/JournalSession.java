@@ -96,6 +96,26 @@ public final class JournalSession {
         return pace(() -> system.limitJournalCall(journal.acquireFence(fromSequenceNr)));
     }
 
+    /** Returns a positive number that identifies this session in its process. */
+    public long writer() {
+        return writer;
+    }
+
+    /** Returns whether an entry exists and was appended by a session of this process. Follows {@link #acquireFence}. */
+    public CompletableFuture<Boolean> isWrittenBy(long otherWriter, long sequenceNr) {
+        AtomicBoolean isMatch = new AtomicBoolean();
+        return system.limitJournalCall(journal.replay(
+                        sequenceNr,
+                        sequenceNr,
+                        1,
+                        entry -> isMatch.set(entry.writerId().equals(writerIdOf(otherWriter)))))
+                .thenApply(replayed -> isMatch.get());
+    }
+
+    private static String writerIdOf(long writer) {
+        return WRITER_PREFIX + Long.toHexString(writer);
+    }
+
     /** Returns whether each {@link #read} acquires the fence anew. Valid once the snapshots have been loaded. */
     public boolean acquiresFenceWithEachRead() {
         return fencedAtNr == NOT_FENCED;
@@ -154,7 +174,7 @@ public final class JournalSession {
 
     private List<JournalEntry> toEntries(long firstSequenceNr, List<?> payloads) {
         long nowMillis = system.platform().currentTimeMillis();
-        String writerId = WRITER_PREFIX + Long.toHexString(writer);
+        String writerId = writerIdOf(writer);
         List<JournalEntry> entries = new ArrayList<>(payloads.size());
         for (Object payload : payloads) {
             entries.add(new JournalEntry(firstSequenceNr + entries.size(), payload, nowMillis, writerId));

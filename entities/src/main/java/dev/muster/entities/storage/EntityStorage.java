@@ -75,6 +75,15 @@ public interface EntityStorage {
         }
     }
 
+    /** What a newly taken fence proves about a write that the store has reported as failed. */
+    enum WriteOutcome {
+        /** No attempt has been stored, or ever will be. */
+        NOT_STORED,
+        /** The write has committed, has no further step, and is the last one in the store. */
+        STORED,
+        UNKNOWN
+    }
+
     /** The next step of a read or a write. The entity's activation runs it, unless it has closed that storage since. */
     record Continuation(EntityStorage from, Runnable step) {}
 
@@ -104,10 +113,10 @@ public interface EntityStorage {
     }
 
     /**
-     * Takes the fence again after a failed write, and passes on whether the store still has the {@link #fencedVersion} that
-     * the write started from. If so, the write may be started again. A failure of the store is reported instead.
+     * Takes the fence again after a failed write, and passes on its outcome. The write may be started again if the store
+     * still has the {@link #fencedVersion} that it started from. A failure to take the fence is reported instead.
      */
-    default void rewindTo(long version, Consumer<Boolean> onChecked) {
+    default void rewindTo(long version, Consumer<WriteOutcome> onChecked) {
         throw new AssertionError("a write was kept for an entity without storage");
     }
 

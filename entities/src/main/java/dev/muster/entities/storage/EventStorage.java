@@ -49,6 +49,9 @@ final class EventStorage implements EntityStorage {
     /** The last entry of a write that has been rewound, which its next attempt must not count again. */
     private long countedToNr;
 
+    /** The {@link JournalSession#writer} of the last append if that was a whole write, and otherwise 0. */
+    private long wholeWriteWriter;
+
     private @Nullable UnreadableData unreadableData;
     private boolean isErasing;
 
@@ -85,13 +88,20 @@ final class EventStorage implements EntityStorage {
     }
 
     @Override
-    public void rewindTo(long version, Consumer<Boolean> onChecked) {
+    public void rewindTo(long version, Consumer<WriteOutcome> onChecked) {
         whenComplete(
                 openNewSession().acquireFence(version + 1),
                 highestNr -> {
                     countedToNr = Math.max(countedToNr, lastSequenceNr);
                     lastSequenceNr = highestNr;
-                    onChecked.accept(highestNr == version);
+                    if (highestNr > version && wholeWriteWriter != 0) {
+                        whenComplete(
+                                session().isWrittenBy(wholeWriteWriter, highestNr),
+                                isOwn -> onChecked.accept(isOwn ? WriteOutcome.STORED : WriteOutcome.UNKNOWN),
+                                cause -> onChecked.accept(WriteOutcome.UNKNOWN));
+                    } else {
+                        onChecked.accept(highestNr == version ? WriteOutcome.NOT_STORED : WriteOutcome.UNKNOWN);
+                    }
                 },
                 cause -> report(StoreResult.FAILED, cause));
     }
@@ -159,7 +169,7 @@ final class EventStorage implements EntityStorage {
         if (!changes.isEmpty()) {
             stored.add(new StoredDeliveryState(changes));
         }
-        return new EncodedWrite(bytes, stored, () -> reportWhenComplete(append(stored)));
+        return new EncodedWrite(bytes, stored, () -> appendWholeWrite(stored));
     }
 
     /** The result has the form of any other write: its events, and then one entry with all other changes. */
@@ -183,7 +193,7 @@ final class EventStorage implements EntityStorage {
         if (!replies.isEmpty() || !changes.isEmpty()) {
             stored.add(new StoredDeliveryState(new DeliveryRecord(0, replies, changes)));
         }
-        return new EncodedWrite(bytes, stored, () -> reportWhenComplete(append(stored)));
+        return new EncodedWrite(bytes, stored, () -> appendWholeWrite(stored));
     }
 
     @Override
@@ -342,7 +352,13 @@ final class EventStorage implements EntityStorage {
                 runLater(failure == null ? () -> onSuccess.accept(result) : () -> onFailure.accept(unwrap(failure))));
     }
 
+    private void appendWholeWrite(List<Envelope> entries) {
+        reportWhenComplete(append(entries));
+        wholeWriteWriter = session().writer();
+    }
+
     CompletableFuture<?> append(List<Envelope> entries) {
+        wholeWriteWriter = 0;
         long firstNr = lastSequenceNr + 1;
         for (Envelope entry : entries) {
             lastSequenceNr++;

@@ -86,16 +86,25 @@ final class StateStorage implements EntityStorage {
 
     @Override
     @SuppressWarnings("FutureReturnValueIgnored") // The continuation or the report carries the outcome.
-    public void rewindTo(long version, Consumer<Boolean> onChecked) {
+    public void rewindTo(long version, Consumer<WriteOutcome> onChecked) {
         acquire().whenComplete((stored, failure) -> {
             if (failure != null) {
                 entity.tell(new Report(this, StoreResult.FAILED, unwrapCause(failure)));
                 return;
             }
             runLater(() -> {
+                // Any other writer would have raised the epoch. A write through a patch log has further steps.
+                boolean isOwnWrite = stored.revision() == version + 1
+                        && revision == version + 1
+                        && stored.fence().epoch() == fence.epoch() + 1
+                        && patchLog == null;
                 revision = stored.revision();
                 fence = stored.fence();
-                onChecked.accept(revision == version);
+                if (revision == version) {
+                    onChecked.accept(WriteOutcome.NOT_STORED);
+                } else {
+                    onChecked.accept(isOwnWrite ? WriteOutcome.STORED : WriteOutcome.UNKNOWN);
+                }
             });
         });
     }
