@@ -21,7 +21,7 @@ class StopBehindFullOutboxTest {
     void the_last_node_stores_its_waiting_tells_far_beyond_the_limit_of_the_outbox(@TempDir Path snapshots) {
         AtomicInteger stored = new AtomicInteger();
         Run unanswerable = run(receiver -> receiver.replyLater(new Waiting<>()));
-        try (ProgrammableNode node = ProgrammableNode.start(snapshots, TestNode.PATIENT)) {
+        try (ProgrammableNode node = ProgrammableNode.start(snapshots, EntitySettings.defaults())) {
             node.fillOutbox("full", unanswerable);
             for (int tell = 0; tell < 200; tell++) {
                 List<Run> messages = Collections.nCopies(tell < 4 ? 10_000 : 1, unanswerable);

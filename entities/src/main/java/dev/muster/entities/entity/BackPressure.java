@@ -78,25 +78,20 @@ final class BackPressure {
             }
         }
         Outbox outbox = findOutboxFilledBy(type, tracker);
-        return outbox == null || hasRoom(request, outbox, queue)
+        boolean isOverdueTell = request.isTell() && queue != null && queue.isOverdue();
+        return outbox == null || isOverdueTell || admitsCallback(request, outbox)
                 ? null
                 : new Blocker(
                         RequestObstacle.OUTBOX,
                         "its outbox has " + outbox.unansweredCount() + " unanswered messages",
-                        () -> outbox.hasRoomFor(List.of()) || hasRoom(request, outbox, queue));
+                        () -> outbox.hasRoomFor(List.of()) || admitsCallback(request, outbox));
     }
 
-    /**
-     * Returns whether a request may run although the outbox is full. A receiver of the outbox may need the reply to its ask
-     * in order to make room, so that is only throttled. A tell that cannot move with its stopping shard would be lost, whereas its messages can wait
-     * in the store.
-     */
-    private boolean hasRoom(RequestDelivery request, Outbox outbox, @Nullable RequestQueue<?> queue) {
-        if (request.isTell()) {
-            return queue != null && queue.isOverdue();
-        }
+    /** A receiver of the outbox may need the reply to its ask in order to make room, so that ask is only throttled. */
+    private boolean admitsCallback(RequestDelivery request, Outbox outbox) {
         int sender = SenderHash.of(request);
-        return sender != SenderHash.NO_ENTITY
+        return !request.isTell()
+                && sender != SenderHash.NO_ENTITY
                 && outbox.hasReceiver(receiver -> SenderHash.of(receiver) == sender)
                 && outbox.acceptsOverflow(platform.currentTimeMillis());
     }

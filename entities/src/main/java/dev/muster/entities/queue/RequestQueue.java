@@ -456,8 +456,7 @@ public class RequestQueue<I extends RequestQueue.Input> {
             if (removeIfExpired(line, first)) {
                 continue;
             }
-            if (!first.isReserved
-                    && (line.blocker == null || line.blocker.isOver().getAsBoolean())) {
+            if (!first.isReserved && (line.blocker == null || hasEnded(line.blocker, first))) {
                 if (line.blocker == null) {
                     line.cycle.onUnblocked();
                 }
@@ -473,6 +472,14 @@ public class RequestQueue<I extends RequestQueue.Input> {
         }
         held = line.overtakenKeys.isEmpty() ? null : line;
         return null;
+    }
+
+    /** A tell that cannot move with its stopping shard would be lost, whereas its messages can wait in the store. */
+    private boolean hasEnded(Blocker blocker, Entry<I> first) {
+        return blocker.isOver().getAsBoolean()
+                || (blocker.obstacle() == RequestObstacle.OUTBOX
+                        && first.request().isTell()
+                        && isOverdue());
     }
 
     /** Returns the held request behind the one that is being handled, or null if there is none that could follow at once. */

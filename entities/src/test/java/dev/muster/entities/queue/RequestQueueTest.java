@@ -176,7 +176,7 @@ class RequestQueueTest implements RequestQueue.Owner {
 
     @Test
     void a_tell_outlasts_every_timeout_and_the_grace_period() {
-        arriveBlocked("tell", OUTBOX);
+        arriveBlocked("tell", RequestObstacle.RECEIVER);
         queue.startGracePeriod(Duration.ofSeconds(2).toNanos());
 
         advance(Duration.ofHours(1));

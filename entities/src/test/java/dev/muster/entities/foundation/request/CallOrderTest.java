@@ -7,7 +7,7 @@ import dev.muster.entities.foundation.request.CallOrder.Step;
 import org.junit.jupiter.api.Test;
 
 class CallOrderTest {
-    private static final Throwable REFUSAL = new IllegalStateException("refused");
+    private final Throwable refusal = new IllegalStateException("refused");
 
     private final CallOrder order = new CallOrder("T", "t", 0);
     private final Member first = send();
@@ -15,14 +15,14 @@ class CallOrderTest {
 
     @Test
     void a_refused_call_waits_for_the_outcome_of_a_later_one() {
-        order.onRefused(first, REFUSAL);
+        order.onRefused(first, refusal);
 
         assertThat(order.onBackoffEnded(first, false)).isEqualTo(Step.WAIT);
     }
 
     @Test
     void a_refused_call_fails_if_a_later_one_was_accepted() {
-        order.onRefused(first, REFUSAL);
+        order.onRefused(first, refusal);
         order.onAccepted(second);
         order.onAttemptEnded(second);
 
@@ -32,17 +32,18 @@ class CallOrderTest {
     @Test
     void an_awaited_call_is_sent_again_although_another_thread_has_got_ahead() {
         first.markAwaited();
-        order.onRefused(first, REFUSAL);
+        order.onRefused(first, refusal);
         order.onAccepted(second);
-        order.onAttemptEnded(second);
 
-        assertThat(order.onBackoffEnded(first, false)).isEqualTo(Step.SEND);
+        assertThat(order.onAttemptEnded(second)).isTrue();
+        assertThat(order.release()).isSameAs(first);
+        assertThat(order.isOvertaken(first)).isFalse();
     }
 
     @Test
     void only_the_oldest_refused_call_is_sent_again_and_the_others_follow_once_it_is_accepted() {
-        order.onRefused(second, REFUSAL);
-        order.onRefused(first, REFUSAL);
+        order.onRefused(second, refusal);
+        order.onRefused(first, refusal);
         Member third = send();
 
         assertThat(order.onBackoffEnded(second, false)).isEqualTo(Step.WAIT);
@@ -57,11 +58,11 @@ class CallOrderTest {
 
     @Test
     void a_release_stops_at_the_next_refusal() {
-        order.onRefused(second, REFUSAL);
+        order.onRefused(second, refusal);
         send();
         order.onAttemptEnded(first);
 
-        order.onRefused(order.release(), REFUSAL);
+        order.onRefused(order.release(), refusal);
 
         assertThat(order.release()).isNull();
     }
