@@ -14,6 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A kept write that the store has committed, but reported as failed, releases its reply, pipes and tells. */
+@SuppressWarnings("SameNameButDifferent") // Both kinds of entity have the same requests.
 class CommittedWriteTest {
     private static final int COUNT = 40;
     private static final Duration LONG = Duration.ofMinutes(3);

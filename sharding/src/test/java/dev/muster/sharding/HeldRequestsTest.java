@@ -16,11 +16,12 @@ class HeldRequestsTest {
     private static final Duration LONG = Duration.ofMinutes(5);
 
     private final CompletableFuture<Integer> lookup = new CompletableFuture<>();
+    private final AtomicInteger activations = new AtomicInteger();
     private final ClusterKit app = ClusterKit.of(
             ClusterKit.application()
                     .entity(
                             Hub.class,
-                            () -> new Hub(lookup),
+                            () -> new Hub(lookup, activations),
                             EntitySettings.defaults().withGroupCommit()),
             1);
     private final EntityRef<Hub> hub = app.entity(Hub.class, "hub");
@@ -35,14 +36,25 @@ class HeldRequestsTest {
 
         record Found() implements Request<Hub, Void> {}
 
-        Hub(CompletableFuture<Integer> lookup) {
+        record Erase() implements Request<Hub, Void> {}
+
+        private final AtomicInteger activations;
+
+        Hub(CompletableFuture<Integer> lookup, AtomicInteger activations) {
             super(0);
+            this.activations = activations;
+            on(Erase.class, erase -> forget().thenDone());
             on(Note.class, note -> persist(new Noted(note.number())).thenDone());
             on(Look.class, look -> {
                 pipe(lookup, found -> new Found());
                 return done();
             });
             on(Found.class, found -> done());
+        }
+
+        @Override
+        protected void onActivate() {
+            activations.incrementAndGet();
         }
 
         @Override
@@ -97,6 +109,36 @@ class HeldRequestsTest {
 
         assertThat(calls).allSatisfy(call -> assertThat(call).isCompleted());
         assertThat(app.state(Hub.class, "hub")).isEqualTo(100);
+    }
+
+    @Test
+    void a_plain_ask_stays_behind_them_while_the_first_is_between_two_attempts() {
+        fillPipes();
+        var abandoned = hub.once("k").ask(new Hub.Note(7), Duration.ofSeconds(1));
+        hub.tell(new Hub.Note(0));
+        app.advance(Duration.ofSeconds(1));
+        assertThat(abandoned).isCompletedExceptionally();
+
+        lookup.complete(1);
+        app.advance(Duration.ofMillis(500));
+        hub.await(new Hub.Note(1));
+
+        assertThat(app.state(Hub.class, "hub")).isEqualTo(2);
+    }
+
+    @Test
+    void an_ask_with_a_key_revives_the_entity_that_an_earlier_one_has_erased() {
+        fillPipes();
+        var erased = hub.once("erase").ask(new Hub.Erase());
+        var noted = hub.once("note").ask(new Hub.Note(0));
+        app.advance(Duration.ofSeconds(1));
+
+        lookup.complete(1);
+        app.await(erased);
+        app.await(noted);
+
+        assertThat(activations).hasValue(2);
+        assertThat(app.state(Hub.class, "hub")).isEqualTo(1);
     }
 
     private void fillPipes() {

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -105,6 +106,23 @@ class KeyOrderTest {
         assertThat(calls).allSatisfy(call -> assertThat(call).isCompleted());
         assertThat(committed).isSorted();
         assertThat(app.state(Log.class, "log")).isEqualTo(500);
+    }
+
+    @Test
+    void calls_without_time_for_a_retry_succeed_again_after_an_outage() {
+        start(1);
+        EntityRef<Log> log = app.entity(Log.class, "log");
+        log.await(new Log.Append(0));
+        app.cluster().store().setDown(true);
+        var failed = log.once("failed").ask(new Log.Append(1), Duration.ofMillis(100));
+        app.advance(Duration.ofSeconds(10));
+        app.cluster().store().setDown(false);
+        app.advance(Duration.ofSeconds(10));
+
+        app.await(log.once("later").ask(new Log.Append(2), Duration.ofMillis(100)));
+
+        assertThat(failed).isCompletedExceptionally();
+        assertThat(committed).containsExactly(0, 2);
     }
 
     private void start(int nodes) {

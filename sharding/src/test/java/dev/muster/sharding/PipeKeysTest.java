@@ -1,5 +1,6 @@
 package dev.muster.sharding;
 
+import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -118,7 +119,7 @@ class PipeKeysTest {
         kit.ask(new Search.Start("tea"));
         lookups.get(1).complete("new");
 
-        kit.advance(ofSeconds(600));
+        kit.advance(ofMinutes(10));
         kit.ask(new Search.Found(""));
 
         assertThat(starts).isEqualTo(2);

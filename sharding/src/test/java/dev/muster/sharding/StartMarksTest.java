@@ -1,5 +1,6 @@
 package dev.muster.sharding;
 
+import static java.time.Duration.ofHours;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -175,7 +176,7 @@ class StartMarksTest {
 
         interrupt(interruption);
         app.restart();
-        app.advance(ofMinutes(120));
+        app.advance(ofHours(2));
 
         assertThat(publication.await(Publication.status()).phase()).isEqualTo(WorkflowStatus.Phase.STUCK);
         assertThat(printer.jobs).hasSize(1);

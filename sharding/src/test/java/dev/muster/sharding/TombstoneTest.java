@@ -22,6 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** An erasure commits in its turn, and what it leaves behind finishes its work and then goes away. */
+@SuppressWarnings("SameNameButDifferent") // Both kinds of entity have the same requests.
 class TombstoneTest {
     private final World world = new World();
     private final ClusterKit kit = ClusterKit.of(world.application(), 1);

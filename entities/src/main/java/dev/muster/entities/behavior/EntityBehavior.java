@@ -602,11 +602,6 @@ public final class EntityBehavior {
         return pendingWrite == null ? List.of() : pendingWrite.deliveryEntries();
     }
 
-    /** Returns whether the pending write or erasure has {@code thenRun} actions. */
-    public boolean hasAfterCommitActions() {
-        return !requirePendingWrite().afterCommitActions().isEmpty();
-    }
-
     /**
      * Computes the reply before the write, so that both can be stored together. The reply function sees the new state,
      * as it would after the commit. If the result is a failure, the host must not write.

@@ -390,7 +390,6 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
     }
 
     private boolean tryHandleNext(InputQueue queue) {
-        // A dormant entity holds only reads, because any other request would have revived it.
         QueuedInput unblocked = (isActive() || isDormant()) && !queue.isAwaitingLease() ? queue.pollHeld() : null;
         QueuedInput next = unblocked == null ? queue.poll() : unblocked;
         if (next == null) {
@@ -440,7 +439,10 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
         }
         ThreadProgress.beginInput(this);
         try {
-            handle(EntityInput.of(input));
+            EntityInput held = EntityInput.of(input);
+            if (!isDormant() || isLeftToDormant(held)) {
+                handle(held);
+            }
         } catch (EntityFailure failure) {
             onHandlerFailed(failure);
         }
@@ -468,7 +470,11 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
     private void perform(Output output, @Nullable Object subject) {
         switch (output) {
             case HANDLE -> handleInOrder(inputOf(subject));
-            case SERVE_READ -> serveRead(inputOf(subject));
+            case SERVE_READ -> {
+                if (isLeftToDormant(inputOf(subject))) {
+                    handleInOrder(inputOf(subject));
+                }
+            }
             case FINISH_INPUT -> finishInput(subject == KEEPS_STREAK);
             case STASH -> {
                 EntityInput input = inputOf(subject);
@@ -626,12 +632,19 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
         perform(lifecycle().onInputHandled(), keepsStreak ? KEEPS_STREAK : null);
     }
 
-    private void serveRead(EntityInput input) {
-        switch (input.offerToDormant(requireInstance())) {
-            case HANDLE -> handleInOrder(input);
-            case ANSWERED -> finishInput(false);
-            case REVIVE -> perform(lifecycle().revive(conditions));
-        }
+    /** Returns false if the input has been answered, or waits for the entity to be revived. */
+    private boolean isLeftToDormant(EntityInput input) {
+        return switch (input.offerToDormant(requireInstance())) {
+            case HANDLE -> true;
+            case ANSWERED -> {
+                finishInput(false);
+                yield false;
+            }
+            case REVIVE -> {
+                perform(lifecycle().revive(conditions));
+                yield false;
+            }
+        };
     }
 
     /** Runs {@code onActivate} before a dormant entity's first read. Returns false if the read has been refused. */

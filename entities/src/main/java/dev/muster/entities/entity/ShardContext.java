@@ -24,7 +24,7 @@ public final class ShardContext {
     private final KeyedRequests keyedRequests;
     private final RecentOutcomes recentOutcomes;
     private final UnstoredReplies unstoredReplies;
-    private final RefusedKeys refusedKeys = new RefusedKeys();
+    private final RefusedKeys refusedKeys;
     private final UnreadableEntities unreadableEntities;
     private volatile Consumer<Object> wakeupSchedule = this::tellOwner;
 
@@ -44,7 +44,7 @@ public final class ShardContext {
         this.keyedRequests = new KeyedRequests(entities.typeContext().protocol());
         this.recentOutcomes = new RecentOutcomes(keyedRequests, entities::scheduleOnce);
         this.unstoredReplies = new UnstoredReplies(entities::scheduleOnce);
-
+        this.refusedKeys = new RefusedKeys(entities.platform()::nanoTime);
         this.unreadableEntities = new UnreadableEntities(entities.typeContext());
     }
 

@@ -456,11 +456,12 @@ public class RequestQueue<I extends RequestQueue.Input> {
             if (removeIfExpired(line, first)) {
                 continue;
             }
-            if (!first.isReserved && (line.blocker == null || hasEnded(line.blocker, first))) {
-                if (line.blocker == null) {
-                    line.cycle.onUnblocked();
-                }
+            if (line.blocker == null) {
+                line.cycle.onUnblocked();
+            } else if (hasEnded(line.blocker, first)) {
                 line.blocker = null;
+            }
+            if (!first.isReserved && line.blocker == null) {
                 line.running = first;
                 return first.input;
             }

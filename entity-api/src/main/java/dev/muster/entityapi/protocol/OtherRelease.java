@@ -62,11 +62,6 @@ public record OtherRelease(Map<String, TypeProtocol> localProtocols, Map<String,
                         .findUnreadableInReply(requestName, InitialNotes.readTree(reply.bytes()));
     }
 
-    boolean canReadEveryReply(String entityType, String requestName) {
-        EntitySchema reader = otherSchemas.get(entityType);
-        return reader == null || compareWith(reader).canReadEveryReplyValue(requestName);
-    }
-
     private SchemaComparison compareWith(EntitySchema reader) {
         return new SchemaComparison(localSchemaOf(reader.typeName()), reader, name -> true);
     }

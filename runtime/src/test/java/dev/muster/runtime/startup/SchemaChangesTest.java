@@ -283,7 +283,13 @@ class SchemaChangesTest {
     private static void requireWhole(Node node, String id) {
         assertThat(ask(node, After.Journal.class, id, new After.Journal.Refund()))
                 .isIn(new After.Journal.Totals(4, 16, 0, 399), new After.Journal.Totals(4, 16, 10, 399));
-        assertThat(ask(node, After.Purse.class, id, new After.Purse.AddCent())).isEqualTo(401);
+        // The rollout may not have ended yet, and only a request with a key waits for that.
+        assertThat(node.entity(After.Purse.class, id)
+                        .once("cent")
+                        .ask(new After.Purse.AddCent(), Duration.ofMinutes(1))
+                        .toCompletableFuture()
+                        .join())
+                .isEqualTo(401);
 
         After.Line tea = new After.Line(1, "tea", 0);
         After.Order writtenByOld = new After.Order(2, "order", 0, List.of(tea, tea));
