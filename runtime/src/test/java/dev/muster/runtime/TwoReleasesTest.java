@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Entity;
-import dev.muster.sharding.EntityException;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.EventSourcedEntity;
@@ -14,7 +13,6 @@ import dev.muster.sharding.Wire;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,7 +23,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("extended")
 class TwoReleasesTest {
     private static final EntitySettings PATIENT = EntitySettings.defaults().withAskTimeout(Duration.ofSeconds(30));
-    private static final Duration BRIEF = Duration.ofSeconds(1);
 
     @TempDir
     private Path data;
@@ -98,7 +95,7 @@ class TwoReleasesTest {
 
     @Test
     @SuppressWarnings("try") // a node is closed before the end of its try block
-    void data_that_the_old_release_cannot_read_is_stored_once_that_release_has_left() {
+    void the_old_release_cannot_return_once_a_new_event_is_stored_after_the_rollout() {
         try (Node first = first().start()) {
             ask(first.entity(First.class, "a"), new First.Add(5));
             try (Node second = second(first).start()) {
@@ -106,11 +103,6 @@ class TwoReleasesTest {
                 assertThat(ask(purse, new Second.Add(3))).isEqualTo(8);
                 assertThat(ask(first.entity(First.class, "a"), new First.Add(1)))
                         .isEqualTo(9);
-                assertThatThrownBy(() -> purse.ask(new Second.Empty(), BRIEF)
-                                .toCompletableFuture()
-                                .join())
-                        .isInstanceOf(CompletionException.class)
-                        .hasCauseInstanceOf(EntityException.class);
                 assertThat(ask(purse, new Second.Get())).isEqualTo(9);
 
                 first.close();

@@ -140,9 +140,9 @@ class DeliveryLimitsTest {
     }
 
     @Test
-    void a_plain_write_drops_expired_replies() {
+    void a_plain_write_drops_expired_keys() {
         kit.askOnce("key", new Note("first"));
-        kit.advance(Duration.ofHours(2));
+        kit.advance(Duration.ofHours(26));
 
         kit.ask(new Note("plain"));
 

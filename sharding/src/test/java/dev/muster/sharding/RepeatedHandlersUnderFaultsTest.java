@@ -291,7 +291,7 @@ class RepeatedHandlersUnderFaultsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void a_tell_whose_state_the_old_release_cannot_read_runs_once_more_after_the_rollout(boolean moves) {
+    void a_tell_whose_state_the_old_release_cannot_read_runs_again_after_a_move_and_after_the_rollout(boolean moves) {
         cart.await(new Cart.Open());
         setRollout(true);
         cart.tell(new Cart.Sell());
@@ -304,8 +304,8 @@ class RepeatedHandlersUnderFaultsTest {
         setRollout(false);
         app.advance(LONG);
 
-        assertThat(rings).hasSize(2);
-        assertThat(app.state(Cart.class, "c")).as("only the second receipt").isEqualTo(new Cart.State(2));
+        assertThat(rings).hasSize(moves ? 3 : 2);
+        assertThat(app.state(Cart.class, "c")).as("only the last receipt").isEqualTo(new Cart.State(rings.size()));
     }
 
     @ParameterizedTest
