@@ -1,7 +1,6 @@
 package dev.muster.suites;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.muster.runtime.Node;
 import dev.muster.sharding.Request;
@@ -9,7 +8,6 @@ import dev.muster.testkit.Cluster;
 import dev.muster.testkit.ClusterNode;
 import dev.muster.testkit.ClusterTest;
 import dev.muster.testkit.Release;
-import dev.muster.testkit.process.RemoteCallException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -54,16 +52,11 @@ class ApplicationRolloutIT {
             replace(cluster, customers, first, Release.present());
             first.run(Waiting::begin);
             assertThat(wish(first, "tea ")).isEqualTo("tea ");
-            RemoteCallException notYet = catchThrowableOfType(
-                    RemoteCallException.class,
-                    () -> first.run(node -> node.entity(Cart.class, "emptied-0").await(new Cart.Take(1))));
-            assertThat(notYet).as("what either release answers").hasMessageContaining("cannot do this yet");
 
             replace(cluster, customers, second, Release.present());
             replace(cluster, customers, second, Release.of(Path.of(FORMER)));
             replace(cluster, customers, second, Release.present());
             assertThat(wish(second, "milk ")).isEqualTo("tea milk ");
-            assertThat(first.<Integer>call(node -> Waiting.taken())).isZero();
             replace(cluster, customers, third, Release.present());
 
             assertThat(first.<List<String>>call(node -> Waiting.described())).containsOnly("3 pieces");
@@ -149,8 +142,8 @@ class ApplicationRolloutIT {
     }
 
     /**
-     * Requests from a node of the new release that the former release cannot execute, so they wait until the rollout
-     * ends.
+     * Requests from a node of the new release that the former release cannot execute, so they wait until their entities
+     * have moved to the new one.
      */
     private static final class Waiting {
         private static final Duration TIMEOUT = Duration.ofMinutes(20);
@@ -171,10 +164,6 @@ class ApplicationRolloutIT {
 
         private static <R> CompletableFuture<R> ask(Node node, String cart, Request<Cart, R> request) {
             return node.entity(Cart.class, cart).ask(request, TIMEOUT).toCompletableFuture();
-        }
-
-        static int taken() {
-            return (int) LEFT.stream().filter(CompletableFuture::isDone).count();
         }
 
         static List<String> described() {
