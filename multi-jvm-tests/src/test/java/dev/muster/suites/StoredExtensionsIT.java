@@ -45,7 +45,7 @@ class StoredExtensionsIT {
 
         UpgradeInFlightIT.replace(cluster, node, Release.present());
 
-        assertThatThrownBy(() -> visit(node, "required", "cem")).hasMessageContaining("nothing was stored");
+        assertThatThrownBy(() -> visit(node, "required", "cem")).hasMessageContaining("NotOwner: Visits [required]");
         assertThat(Files.readString(node.log()))
                 .contains("written by a newer release of Muster, and requires extension " + NewerMuster.TAG);
         assertThat(readState(node, "required")).isEqualTo(required);

@@ -95,10 +95,7 @@ class UnreadCommandTest {
     void the_events_of_a_withdrawn_canary_are_listed_and_given_up() {
         try (Node node = startOld()) {
             String id;
-            try (Node canary = Node.named("shop")
-                    .port(0)
-                    .data(data)
-                    .seeds(node.self().node().address())
+            try (Node canary = shop().seeds(node.self().node().address())
                     .entity(Rewarding.Purse.class, Rewarding.Purse::new)
                     .start()) {
                 AtomicInteger number = new AtomicInteger();
