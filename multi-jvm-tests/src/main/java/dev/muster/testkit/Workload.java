@@ -47,14 +47,14 @@ record Workload<E extends Entity<E>>(
             }
             return switch (cause.reason()) {
                 case REJECTED -> Answer.REJECTED;
-                case ENTITY_FAILED -> Answer.FAILED;
+                case ENTITY_FAILED, KEY_EXPIRED -> Answer.FAILED;
                 case KEY_REUSED ->
                     throw new IllegalArgumentException(
                             "request must return an equal request for [" + id + "] each time, because a retry calls it"
                                     + " again, but the idempotency key [" + key + "] belongs to another one",
                             cause);
                 // The owner's own node never differs from its clock, so a retry through that node succeeds.
-                case KEY_FROM_THE_FUTURE, KEY_EXPIRED ->
+                case KEY_FROM_THE_FUTURE ->
                     throw new IllegalStateException("the clock of this node differs from that of the owner", cause);
                 default -> throw cause;
             };
