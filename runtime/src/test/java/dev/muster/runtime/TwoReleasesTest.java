@@ -3,6 +3,7 @@ package dev.muster.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.muster.entityapi.protocol.ProtocolRegistry;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
@@ -13,6 +14,7 @@ import dev.muster.sharding.Wire;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -106,6 +108,11 @@ class TwoReleasesTest {
                 assertThat(ask(purse, new Second.Get())).isEqualTo(9);
 
                 first.close();
+                Awaitility.await()
+                        .atMost(Duration.ofMinutes(1))
+                        .until(() -> !ProtocolRegistry.of(second.system())
+                                .rollout("Purse")
+                                .isInProgress());
 
                 assertThat(ask(purse, new Second.Empty())).isZero();
                 assertThat(ask(purse, new Second.Add(2))).isEqualTo(2);
