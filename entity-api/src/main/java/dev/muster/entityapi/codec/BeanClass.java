@@ -150,6 +150,28 @@ final class BeanClass implements RecordLikeClass {
         return isInitial(owner, index, Objects::deepEquals);
     }
 
+    /**
+     * Returns whether a property is a collection that {@link #fillIfNull} makes empty when it is missing. A Kotlin
+     * property can be null only if it is nullable, and null in an internal field may stand for a pending computation.
+     */
+    boolean isEmptyInsteadOfNull(int index) {
+        return !isInternal(index)
+                && properties.get(index).field() != null
+                && KotlinMetadata.of(type).kind() == KotlinMetadata.Kind.JAVA
+                && EmptyCollections.isEmptyWhenMissing(components.get(index));
+    }
+
+    boolean isInitiallyNull(Object owner, int index) {
+        return isInitial(owner, index, (initial, own) -> initial == null);
+    }
+
+    /** Gives a missing property a value, unless the constructor or a setter has done so. */
+    void fillIfNull(Object bean, int index, Object empty) throws IllegalAccessException {
+        if (holds(bean, index, null)) {
+            assign(bean, index, empty);
+        }
+    }
+
     boolean hasInitialContent(Object owner, int index) {
         return isInitial(owner, index, BeanValues::hasSameContent);
     }

@@ -24,12 +24,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An encoding in which equal values have equal bytes, for values that are identified by their bytes. The ordinary
- * decoder can read it.
+ * An encoding in which equal values have equal bytes, for values that are identified by their bytes. {@link
+ * TypeCodec#decodeCanonical} reads it.
  *
  * <p>It differs from the ordinary encoding in three ways. Components and map entries are sorted by name. The elements
  * of a set are sorted by their bytes. A component is omitted if it is null, zero, false or empty and the decoder would
- * fill in that same value, so adding such a component to a class does not change the bytes of existing values. Other
+ * fill in that same value, which for a collection is null. So adding such a component to a class does not change the bytes of existing values. Other
  * Kotlin defaults are written, because they may depend on the time or the release.
  *
  * <p>Stored elements of replicated data depend on these rules, so they must never change.
@@ -79,7 +79,7 @@ public final class CanonicalEncoding {
 
     private static boolean isReadBack(TypeCodec codec, Object value, Cbor encoded) {
         try {
-            return ReadBackComparison.findDifference(value, codec.decode(encoded), true, true)
+            return ReadBackComparison.findDifference(value, codec.decodeCanonical(encoded), true, true)
                     .isEmpty();
         } catch (UnserializableMessage refusedBySetter) {
             return false;

@@ -71,6 +71,7 @@ final class ConversionModule extends SimpleModule {
             Converter converter = Converters.find(type.getRawClass());
             return converter == null ? null : new ConvertingKeyDeserializer(converter, type);
         });
+        context.addBeanSerializerModifier(new UnrecognizedConstants());
         context.addBeanSerializerModifier(new BeanSerializerModifier() {
             private static final long serialVersionUID = 1L;
 

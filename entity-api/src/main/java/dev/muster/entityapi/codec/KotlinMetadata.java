@@ -7,6 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The information about a Kotlin class that Java reflection lacks, parsed from its {@code kotlin.Metadata} annotation
@@ -58,12 +59,10 @@ record KotlinMetadata(Kind kind, List<Parameter> parameters, List<String> sealed
     private static final ClassValue<KotlinMetadata> CACHE = new ClassValue<>() {
         @Override
         protected KotlinMetadata computeValue(Class<?> type) {
-            for (Annotation annotation : type.getDeclaredAnnotations()) {
-                if (annotation.annotationType().getName().equals("kotlin.Metadata")) {
-                    return parseAnnotation(type, annotation);
-                }
-            }
-            return JAVA;
+            return findAnnotation(type)
+                    .filter(annotation -> !type.isRecord())
+                    .map(annotation -> parseAnnotation(type, annotation))
+                    .orElse(JAVA);
         }
     };
 
@@ -98,10 +97,24 @@ record KotlinMetadata(Kind kind, List<Parameter> parameters, List<String> sealed
         }
     }
 
-    private static KotlinMetadata parseAnnotation(Class<?> type, Annotation annotation) {
-        if (type.isRecord()) {
-            return JAVA;
+    /** Returns whether the primary constructor of a Kotlin class, which may be a record, accepts null for a name. */
+    static boolean hasNullableParameter(Class<?> type, String name) {
+        try {
+            return findAnnotation(type).stream()
+                    .flatMap(annotation -> parseAnnotation(type, annotation).parameters().stream())
+                    .anyMatch(parameter -> parameter.name().equals(name) && parameter.isNullable());
+        } catch (IllegalArgumentException unreadable) {
+            return true; // A record works without its metadata.
         }
+    }
+
+    private static Optional<Annotation> findAnnotation(Class<?> type) {
+        return Stream.of(type.getDeclaredAnnotations())
+                .filter(annotation -> annotation.annotationType().getName().equals("kotlin.Metadata"))
+                .findFirst();
+    }
+
+    private static KotlinMetadata parseAnnotation(Class<?> type, Annotation annotation) {
         try {
             String data = String.join("", (String[]) readAnnotationElement(annotation, "d1"));
             boolean isClass = readAnnotationElement(annotation, "k").equals(1);

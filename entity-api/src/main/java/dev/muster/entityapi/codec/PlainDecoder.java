@@ -5,6 +5,7 @@ import static dev.muster.entityapi.codec.CborCursor.require;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.node.TextNode;
 import dev.muster.entityapi.codec.CborCursor.Unusual;
+import dev.muster.entityapi.schema.ReadabilityChecker;
 import dev.muster.entityapi.schema.ValueShape;
 import java.lang.reflect.Constructor;
 import java.math.BigDecimal;
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * Decodes plain records without Jackson, whose parser and context cost more than a small value does. Thread safe.
  *
  * <p>It accepts only the layout that this release's encoder writes for the type: every component, in order, in the
- * usual form of its declared class. It gives up on everything else, such as data of another release, a presence mark or
+ * usual form of its declared class. It gives up on everything else, such as data of another release or
  * malformed bytes. Jackson then decodes the value from the start, so all rules and error messages are in {@link
  * RecordDeserializer}. Giving up has no effect, because no code of the application runs here.
  */
@@ -39,6 +40,7 @@ final class PlainDecoder {
     private static final int UUID_BYTES = 16;
     private static final byte[] TYPE_KEY = encodeKey(ValueShape.Union.TYPE_PROPERTY);
 
+    private static final byte[] PRESENCE_MARK = {(byte) 0xd9, PresenceMarks.TAG >> Byte.SIZE, (byte) PresenceMarks.TAG};
     private static final Reader UNSUPPORTED = (in, depth) -> {
         throw new Unusual();
     };
@@ -73,7 +75,7 @@ final class PlainDecoder {
     }
 
     @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
-    private record Property(byte[] key, Reader value) {}
+    private record Property(byte[] key, Reader value, byte @Nullable [] expendableNote) {}
 
     PlainDecoder(JavaType type) {
         this.root = of(type);
@@ -241,7 +243,13 @@ final class PlainDecoder {
         Reader reader = (in, depth) -> readRecord(constructor, properties, in, depth);
         records.put(type, reader);
         for (Component component : Component.listOf(type.getRawClass())) {
-            properties.add(new Property(encodeKey(WireNames.nameOf(component)), of(component.resolveType(type))));
+            String name = WireNames.nameOf(component);
+            boolean isExpendable =
+                    WireNames.expendableComponentsOf(type.getRawClass()).contains(name);
+            properties.add(new Property(
+                    encodeKey(name),
+                    of(component.resolveType(type)),
+                    isExpendable ? encodeKey(ReadabilityChecker.initialNoteOf(name)) : null));
         }
         if (properties.stream().anyMatch(property -> property.value() == UNSUPPORTED)) {
             records.put(type, UNSUPPORTED);
@@ -254,7 +262,12 @@ final class PlainDecoder {
         @Nullable Object[] arguments = new Object[properties.size()];
         for (int index = 0; index < arguments.length; index++) {
             Property property = properties.get(index);
+            byte[] note = property.expendableNote();
+            if (note != null && in.trySkip(note)) {
+                in.skip(CborCursor.NULL);
+            }
             require(in.trySkip(property.key()));
+            in.trySkip(PRESENCE_MARK);
             arguments[index] = property.value().read(in, depth);
         }
         in.skip(CborCursor.END_MAP);

@@ -18,7 +18,6 @@ import dev.muster.entityapi.schema.ReadabilityChecker;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Array;
-import java.lang.reflect.Method;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.net.URI;
@@ -37,13 +36,14 @@ import org.jspecify.annotations.Nullable;
  * Marks the components of a sent request that look empty but have a value, such as {@code Optional.of(false)}. A release
  * that lacks the component could not tell it from a primitive that was left false, which it may ignore.
  *
- * <p>The mark is a CBOR tag, which all versions of Muster skip. Stored records have no marks, because the release
- * contract has the types of their components. It does not have the defaults of a bean or a Kotlin class, so every
- * encoding of these marks a property that looks empty, or is null, and would get another value if it were lost.
+ * <p>The mark is a CBOR tag, which all versions of Muster skip. Stored records need few marks, because the release
+ * contract has the types of their components. It has neither defaults nor nullability, so every encoding marks what would
+ * get another value if it were lost: an {@linkplain EmptyCollections empty collection} that would become null, and a
+ * property that looks empty, or is null, and differs from its default.
  */
 public final class PresenceMarks extends BeanSerializerModifier {
     private static final long serialVersionUID = 1L;
-    private static final int TAG = 0x4D55;
+    static final int TAG = 0x4D55;
     private static final SimpleModule MARKING = new SimpleModule().setSerializerModifier(new PresenceMarks());
     private static final List<Object> EMPTY_VALUES =
             List.of(false, "", OptionalInt.of(0), OptionalLong.of(0), OptionalDouble.of(0), URI.create(""));
@@ -53,7 +53,7 @@ public final class PresenceMarks extends BeanSerializerModifier {
     }
 
     /**
-     * Returns a writer for values other than requests. It marks every empty collection, and gives each expendable
+     * Returns a writer for values other than requests. It also marks empty binary data, and gives each expendable
      * component the note that lets a reader ignore it.
      */
     static ObjectWriter forSharedValues(ObjectWriter marking) {
@@ -85,18 +85,26 @@ public final class PresenceMarks extends BeanSerializerModifier {
         return names;
     }
 
-    /** Adds the marks that every encoding of a bean or a Kotlin class has. */
+    /** Adds the marks that every encoding has. */
     static void markReplacedDefaults(Class<?> owner, List<BeanPropertyWriter> properties) {
-        if (owner.isRecord() || !Component.isRecordLike(owner)) {
+        if (!Component.isRecordLike(owner)) {
             return;
         }
-        RecordLikeClass type = RecordLikeClass.of(owner);
-        List<String> names = type.components().stream().map(WireNames::nameOf).toList();
+        List<Component> components = Component.listOf(owner);
+        List<String> names = components.stream().map(WireNames::nameOf).toList();
         properties.replaceAll(plain -> {
             int index = names.indexOf(plain.getName());
             // A writer for JSON or for a sent request is already in place.
-            return index >= 0 && type.hasDefault(index) && plain.getClass() == BeanPropertyWriter.class
-                    ? new Marker(plain, index, type instanceof KotlinClass, true, false)
+            if (index < 0 || plain.getClass() != BeanPropertyWriter.class) {
+                return plain;
+            }
+            Component component = components.get(index);
+            boolean hasDefault = !owner.isRecord() && RecordLikeClass.of(owner).hasDefault(index);
+            boolean mayLoseCollection =
+                    (plain.getType().isJavaLangObject() || EmptyCollections.emptyEncodingOf(plain.getType()) != null)
+                            && !EmptyCollections.isEmptyWhenMissing(component);
+            return hasDefault || mayLoseCollection
+                    ? new Marker(plain, component, hasDefault ? index : -1, !BeanClass.isBean(owner), true, false)
                     : plain;
         });
     }
@@ -111,9 +119,10 @@ public final class PresenceMarks extends BeanSerializerModifier {
             int defaultIndex = !owner.isRecord() && RecordLikeClass.of(owner).hasDefault(index) ? index : -1;
             boolean isMarked = defaultIndex >= 0 || isAbsenceNull(components.get(index));
             boolean isExpendable = WireNames.expendableComponentsOf(owner).contains(name);
-            if (isMarked || isExpendable || !components.get(index).type().isPrimitive()) {
+            Component component = components.get(index);
+            if (isMarked || isExpendable || component.type() == byte[].class || component.type() == char[].class) {
                 properties.replaceAll(plain -> plain.getName().equals(name)
-                        ? new Marker(plain, defaultIndex, false, isMarked, isExpendable)
+                        ? new Marker(plain, component, defaultIndex, false, isMarked, isExpendable)
                         : plain);
             }
         }
@@ -123,14 +132,11 @@ public final class PresenceMarks extends BeanSerializerModifier {
     /** In a request, an empty collection is the usual way to pass nothing, unless the component is declared as nullable. */
     private static boolean isAbsenceNull(Component component) {
         Class<?> type = component.type();
-        Method accessor = component.accessor();
+
         if (!type.isArray() && !Collection.class.isAssignableFrom(type) && !Map.class.isAssignableFrom(type)) {
             return !type.isPrimitive();
         }
-        return accessor == null
-                ? component.presence() == Component.Presence.NULLABLE
-                : Nullability.of(accessor.getAnnotatedReturnType()).isNullable()
-                        || Nullability.hasNullable(accessor.getAnnotations());
+        return EmptyCollections.isNullable(component);
     }
 
     private static boolean looksEmpty(@Nullable Object value) {
@@ -150,7 +156,9 @@ public final class PresenceMarks extends BeanSerializerModifier {
         Class<?> type = value.getClass();
         Converter converter = Converters.findForValue(value);
         if (converter != null) {
-            return looksEmpty(converter.toSupported(value));
+            return converter instanceof ProtobufConverter
+                    ? ProtobufConverter.isEmpty(value)
+                    : looksEmpty(converter.toSupported(value));
         } else if (Component.isRecordLike(type)) {
             return !KotlinClass.isUnit(type) && Component.listOf(type).isEmpty();
         }
@@ -169,11 +177,15 @@ public final class PresenceMarks extends BeanSerializerModifier {
         private final boolean isMarked;
         private final boolean isExpendable;
 
+        /** Whether the decoder replaces the initial null of a bean's missing property with an empty collection. */
+        private final boolean isEmptyInsteadOfNull;
+
         private volatile boolean defaultsToAbsent;
         private volatile boolean defaultsToEmpty;
 
         Marker(
                 BeanPropertyWriter plain,
+                Component component,
                 int defaultIndex,
                 boolean cachesDefault,
                 boolean isMarked,
@@ -183,6 +195,9 @@ public final class PresenceMarks extends BeanSerializerModifier {
             this.isExpendable = isExpendable;
             this.cachesDefault = cachesDefault;
             this.defaultIndex = defaultIndex;
+            this.isEmptyInsteadOfNull = defaultIndex >= 0
+                    && BeanClass.isBean(component.owner())
+                    && BeanClass.of(component.owner()).isEmptyInsteadOfNull(defaultIndex);
         }
 
         @Override
@@ -212,6 +227,9 @@ public final class PresenceMarks extends BeanSerializerModifier {
             boolean isAbsent = value == null
                     || (OptionalModule.isOptional(value.getClass()) && OptionalModule.isEmptyOptional(value));
             if (isAbsent ? defaultsToAbsent : (defaultsToEmpty || !looksEmpty(value))) {
+                return false;
+            }
+            if (isEmptyInsteadOfNull && BeanClass.of(owner.getClass()).isInitiallyNull(owner, defaultIndex)) {
                 return false;
             }
             boolean isDefault = RecordLikeClass.of(owner.getClass()).isDefault(owner, defaultIndex);

@@ -77,6 +77,11 @@ record ProtobufConverter(Class<?> type, @Nullable Parser<?> parser) implements C
         return WireCodec.typeFactory().constructType(byte[].class);
     }
 
+    /** Returns whether a message has no bytes, without encoding it. */
+    static boolean isEmpty(Object message) {
+        return ((MessageLite) message).getSerializedSize() == 0;
+    }
+
     /** Map entries are sorted, so that equal messages have equal bytes. */
     @Override
     public Object toSupported(Object value) {

@@ -5,6 +5,7 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumDescriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Internal;
 import com.google.protobuf.Message;
 import dev.muster.entityapi.schema.ProtobufSchema;
 import dev.muster.entityapi.schema.UnreadComponent;
@@ -61,6 +62,16 @@ final class ProtobufDescriptors {
                 .getReservedRangeList()
                 .forEach(range -> lines.add(name + " " + range.getStart() + "-" + range.getEnd() + " reserved"));
         choice.getValues().forEach(value -> lines.add(name + " " + value.getNumber() + " constant"));
+    }
+
+    /** Returns false for the constant with which a generated enum stands for the numbers that it lacks. */
+    static boolean hasNumber(Object constant) {
+        try {
+            ((Internal.EnumLite) constant).getNumber();
+            return true;
+        } catch (IllegalArgumentException unrecognized) {
+            return false;
+        }
     }
 
     /** Reports each field and constant in a message, at any depth, that its descriptor neither has nor reserves. */

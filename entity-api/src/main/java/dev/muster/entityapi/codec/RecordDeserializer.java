@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  * Decodes a record or a {@link RecordLikeClass}, and reports to {@link Decoded} where the bytes differ from
  * it. Only the canonical constructor is used, whatever other methods the class has.
  *
- * <p>A missing component is null, 0, false or an empty optional, unless it has a default. A
- * stored null counts as missing for a non-null Kotlin property.
+ * <p>A missing component is null, 0, false, an empty optional or {@linkplain EmptyCollections an empty collection},
+ * unless it has a default. A stored null counts as missing for a non-null Kotlin property with a default.
  */
 final class RecordDeserializer extends JsonDeserializer<Object> implements ResolvableDeserializer {
     /** A Java record has no defaults, so this set is never modified. */
@@ -46,17 +46,23 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
     /** One for each component. Jackson calls {@link #resolve} before it shares this deserializer between threads. */
     private final List<Slot> slots = new ArrayList<>();
 
-    /** An attribute of a reader that changes how it treats beans. */
+    /** An attribute of a reader that changes how it treats beans and missing collections. */
     enum Mode {
         /** The value comes from an outside caller, so the setters validate and change it. */
         INPUT,
         /** The value was sent as JSON, so it has passed through the setters although it has no notes. */
         OUTPUT,
         /** An unknown component is reported even if it has its initial value, because it may have been renamed. */
-        EXACT
+        EXACT,
+        /** The value has the {@link CanonicalEncoding}, which omits null and keeps an empty collection. */
+        CANONICAL
     }
 
-    private record Slot(JsonDeserializer<Object> deserializer, Decoded.Absent absence) {}
+    /** @param whenMissing the encoding of an empty collection, or null if a missing component is not read as one */
+    private record Slot(
+            JsonDeserializer<Object> deserializer,
+            Decoded.Absent absence,
+            @Nullable Cbor whenMissing) {}
 
     RecordDeserializer(JavaType type) {
         Class<?> raw = type.getRawClass();
@@ -85,8 +91,19 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
             JavaType declared = component.resolveType(type);
             slots.add(new Slot(
                     context.findRootValueDeserializer(declared),
-                    new Decoded.Absent(type.getRawClass(), recordName, WireNames.nameOf(component), declared)));
+                    new Decoded.Absent(type.getRawClass(), recordName, WireNames.nameOf(component), declared),
+                    isEmptyWhenMissing(slots.size()) ? EmptyCollections.emptyEncodingOf(declared) : null));
         }
+    }
+
+    /** The protocol lines do not show conversions, so a required property of any type that they call a collection counts. */
+    private boolean isEmptyWhenMissing(int index) {
+        Class<?> raw = type.getRawClass();
+        Component component = components.get(index);
+        if (constructor == null && RecordLikeClass.of(raw).hasDefault(index)) {
+            return BeanClass.isBean(raw) && BeanClass.of(raw).isEmptyInsteadOfNull(index);
+        }
+        return component.presence() == Presence.REQUIRED || EmptyCollections.isEmptyWhenMissing(component);
     }
 
     @Override
@@ -173,6 +190,12 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
         try {
             if (bean != null && mode != Mode.INPUT) {
                 Object restored = bean.restore(arguments, defaulted, isStored, isComplete, restoredBeans(context));
+                for (int index = defaulted.nextSetBit(0); index >= 0; index = defaulted.nextSetBit(index + 1)) {
+                    Object empty = readMissingCollection(index, context);
+                    if (empty != null) {
+                        bean.fillIfNull(restored, index, empty);
+                    }
+                }
                 if (trial != null && position >= 0) {
                     trial.setCopy(position, restored);
                 }
@@ -212,6 +235,19 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
         } catch (JsonMappingException | RuntimeException failure) {
             throw JsonMappingException.wrapWithPath(
                     failure, type.getRawClass(), slot.absence().name());
+        }
+    }
+
+    /** Returns null unless a missing component is an empty collection. JSON and the canonical encoding omit null. */
+    private @Nullable Object readMissingCollection(int index, DeserializationContext context) throws IOException {
+        Cbor empty = slots.get(index).whenMissing();
+        Object mode = context.getAttribute(Mode.class);
+        if (empty == null || (mode != null && mode != Mode.EXACT)) {
+            return null;
+        }
+        try (JsonParser in = WireCodec.createParser(empty.bytes())) {
+            in.nextToken();
+            return readComponent(index, in, context);
         }
     }
 
@@ -259,7 +295,8 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
             }
             Component component = components.get(index);
             Class<?> declared = component.type();
-            if (component.presence() == Presence.REQUIRED) {
+            Object empty = isStored[index] ? null : readMissingCollection(index, context);
+            if (component.presence() == Presence.REQUIRED && empty == null) {
                 throw MismatchedInputException.from(
                         in,
                         type,
@@ -275,7 +312,8 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
                     && RecordLikeClass.of(type.getRawClass()).hasDefault(index)) {
                 defaulted.set(index);
             } else {
-                arguments[index] = slots.get(index).deserializer().getNullValue(context);
+                arguments[index] =
+                        empty == null ? slots.get(index).deserializer().getNullValue(context) : empty;
             }
             Decoded report =
                     (isStored[index] ? declared.isPrimitive() : !isAccountedFor[index]) ? Decoded.of(context) : null;

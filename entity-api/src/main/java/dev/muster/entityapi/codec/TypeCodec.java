@@ -23,11 +23,15 @@ import java.net.URI;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +53,10 @@ public final class TypeCodec {
     private final String description;
     private volatile @Nullable ObjectWriter writer;
     private volatile @Nullable ObjectReader reader;
+    private final Map<Mode, ObjectReader> readersByMode = new ConcurrentHashMap<>();
     private volatile @Nullable ObjectWriter markingWriter;
+    private volatile @Nullable ObjectWriter sharingWriter;
+    private volatile @Nullable ObjectWriter storingWriter;
     private volatile @Nullable Boolean hasBeans;
     private volatile @Nullable Boolean hasMessages;
     private volatile @Nullable Boolean hasSortedParts;
@@ -102,9 +109,7 @@ public final class TypeCodec {
      * @throws UnserializableMessage if the value exceeds a limit or contains something that cannot be encoded
      */
     public Cbor encode(@Nullable Object value) {
-        return hasBeans()
-                ? encodeForStorage(value)
-                : requireSameOrder(value, encode(writer(), value, MAX_UNVERIFIED_BYTES));
+        return encodeChecked(writer(), value);
     }
 
     /** Encodes a value that is known to be read back whole. */
@@ -120,7 +125,18 @@ public final class TypeCodec {
 
     /** Encodes the value of a cell, a register or a topic for {@link #decodeWhole}. No contract has its schema. */
     public Cbor encodeShared(Object value) {
-        return withHeader(true, encodeChecked(PresenceMarks.forSharedValues(markingWriter()), value));
+        return withHeader(true, encodeChecked(sharingWriter(), value));
+    }
+
+    /**
+     * Encodes a reply.
+     *
+     * @param isMarked whether its reader needs the marks and notes that show which components it may ignore
+     * @param isStored whether it must be read back whole
+     */
+    public Cbor encodeReply(@Nullable Object reply, boolean isMarked, boolean isStored) {
+        ObjectWriter objectWriter = isMarked ? sharingWriter() : writer();
+        return isStored ? encodeWhole(objectWriter, reply) : encodeChecked(objectWriter, reply);
     }
 
     /** Encodes the element of a replicated set for {@link #decodeWhole}, with the {@link CanonicalEncoding}. */
@@ -129,9 +145,10 @@ public final class TypeCodec {
         return withHeader(element.hasNotes(), element.cbor());
     }
 
-    private Cbor encodeChecked(ObjectWriter objectWriter, Object value) {
-        Cbor encoded = requireSameOrder(value, encode(objectWriter, value, MAX_UNVERIFIED_BYTES));
-        return hasBeans() ? requireReadBackWhole(value, encoded) : encoded;
+    private Cbor encodeChecked(ObjectWriter objectWriter, @Nullable Object value) {
+        return hasBeans()
+                ? encodeWhole(objectWriter, value)
+                : requireSameOrder(value, encode(objectWriter, value, MAX_UNVERIFIED_BYTES));
     }
 
     private Cbor withHeader(boolean isMarked, Cbor encoded) {
@@ -155,7 +172,11 @@ public final class TypeCodec {
      * @throws UnserializableMessage if {@link #encode} would, or if decoding would fail or lose data
      */
     public Cbor encodeForStorage(@Nullable Object value) {
-        Cbor encoded = encodeReadable(value);
+        return encodeWhole(storingWriter(), value);
+    }
+
+    private Cbor encodeWhole(ObjectWriter objectWriter, @Nullable Object value) {
+        Cbor encoded = encode(objectWriter, value, Integer.MAX_VALUE);
         if (!isPlain(value)) {
             // Decoding applies the limits of the parser.
             return requireSameOrder(value, requireReadBackWhole(value, encoded));
@@ -287,15 +308,11 @@ public final class TypeCodec {
      * @throws ReleaseMismatchException if anything else would be lost
      */
     public @Nullable Object decodeWhole(Cbor encoded, Origin origin) {
-        Decoded decoded = read("", encoded);
         WriterHeader header = WriterHeader.of(encoded);
         // The canonical encoding omits the empty components.
         boolean isCanonical = origin == Origin.SET || (origin == Origin.REGISTER && !header.isMarked());
-        Optional<String> loss = decoded.findIgnored(ignored -> (isCanonical
-                                || ignored.hasValue()
-                                // A record has no defaults, so this needs no mark, which 439c92586 did not write.
-                                || (ignored.isEmptyCollection()
-                                        && ignored.owner().isRecord()))
+        Decoded decoded = isCanonical ? read(readerFor(Mode.CANONICAL), "", encoded) : read("", encoded);
+        Optional<String> loss = decoded.findIgnored(ignored -> (isCanonical || ignored.hasValue())
                         && !WireNames.droppedComponentsOf(ignored.owner())
                                 .contains(ignored.component().name()))
                 .or(() -> header.isMarked() || origin == Origin.SET
@@ -323,6 +340,16 @@ public final class TypeCodec {
         return decoded.findUnknownFields().stream()
                 .filter(field -> !header.isForeign(field))
                 .findFirst();
+    }
+
+    /** Returns the classes of the records, beans and Kotlin classes that a value can contain, at any depth. */
+    public Set<Class<?>> findRecordClasses() {
+        Set<JavaType> parts = new HashSet<>();
+        SchemaDescriber.contains(type, part -> false, parts);
+        return parts.stream()
+                .<Class<?>>map(JavaType::getRawClass)
+                .filter(Component::isRecordLike)
+                .collect(Collectors.toSet());
     }
 
     /** Returns whether equal values can differ in their {@link CanonicalEncoding}. */
@@ -409,12 +436,18 @@ public final class TypeCodec {
 
     /** Is like {@link #decode} for the input of an outside caller, which the setters of a bean may refuse or change. */
     public @Nullable Object decodeInput(Cbor encoded) {
-        return decode(hasBeans() ? reader().withAttribute(Mode.class, Mode.INPUT) : reader(), encoded);
+        return decode(readerFor(Mode.INPUT), encoded);
+    }
+
+    /** Is like {@link #decode} for the {@link CanonicalEncoding}, in which a missing collection is null. */
+    @Nullable
+    Object decodeCanonical(Cbor encoded) {
+        return decode(readerFor(Mode.CANONICAL), encoded);
     }
 
     /** Is like {@link #decode} for what was sent to an outside caller, which the setters of a bean must not change. */
     public @Nullable Object decodeOutput(Cbor encoded) {
-        return decode(hasBeans() ? reader().withAttribute(Mode.class, Mode.OUTPUT) : reader(), encoded);
+        return decode(readerFor(Mode.OUTPUT), encoded);
     }
 
     /** Returns whether two values are encoded alike, whatever the classes of their collections. */
@@ -557,6 +590,31 @@ public final class TypeCodec {
             markingWriter = cached;
         }
         return cached;
+    }
+
+    private ObjectWriter sharingWriter() {
+        ObjectWriter cached = sharingWriter;
+        if (cached == null) {
+            cached = PresenceMarks.forSharedValues(markingWriter());
+            sharingWriter = cached;
+        }
+        return cached;
+    }
+
+    private ObjectWriter storingWriter() {
+        ObjectWriter cached = storingWriter;
+        if (cached == null) {
+            cached = UnrecognizedConstants.refusing(writer());
+            storingWriter = cached;
+        }
+        return cached;
+    }
+
+    private ObjectReader readerFor(Mode mode) {
+        ObjectReader cached = readersByMode.get(mode);
+        return cached == null
+                ? readersByMode.computeIfAbsent(mode, first -> reader().withAttribute(Mode.class, mode))
+                : cached;
     }
 
     private ObjectReader reader() {

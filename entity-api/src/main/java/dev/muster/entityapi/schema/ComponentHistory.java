@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  * @param newerInReplies the same for replies
  * @param newerFields the same for the fields and constants of Protobuf messages, wherever they are
  * @param newerEvents the {@linkplain UnreadComponent#ofEvent whole events} that a rollout may have stored
- * @param nullable the components in which an empty value differs from a missing one
+ * @param nullable the components in which even an unmarked empty value differs from a missing one
  * @param insideNewer the names of the components that the values of the newer ones can contain
  */
 @Pure

@@ -190,10 +190,11 @@ public final class ReadabilityChecker {
         }
         return findFirstProblem(components.entrySet(), component -> {
             JsonNode part = value.get(component.getKey());
-            if (component.getValue().isRequired() && (part == null || part.isNull())) {
+            SchemaType type = component.getValue();
+            if (type.isRequired() && (part == null ? !type.isCollection() : part.isNull())) {
                 return Optional.of("a missing value for the component " + component.getKey());
             }
-            return part == null ? Optional.empty() : checkValue(component.getValue(), part);
+            return part == null ? Optional.empty() : checkValue(type, part);
         });
     }
 

@@ -105,7 +105,7 @@ public final class SchemaComparison {
     /**
      * The components in the writer's events or state that the reader's records lack.
      *
-     * @param nullable those of them that are not primitive
+     * @param nullable those of them that are neither primitives nor collections
      * @param certain those of them that no confusion of two types with one name can explain
      */
     public record Overlap(
@@ -417,7 +417,7 @@ public final class SchemaComparison {
                         location.component(name).description() + " is not stored",
                         location.remedy());
             }
-            if (type.isRequired() && (source == null || source.isNullable())) {
+            if (type.isRequired() && (source == null ? !type.isCollection() : source.isNullable())) {
                 report(
                         source == null ? Severity.ALL_VALUES : Severity.SOME_VALUES,
                         location.component(name).description()
@@ -459,7 +459,7 @@ public final class SchemaComparison {
                 if (maxKind != DataRisk.Kind.UNLIKELY) {
                     overlap.certain().add(component);
                 }
-                if (!ScalarTypes.isPrimitive(type.name())) {
+                if (!ScalarTypes.isPrimitive(type.name()) && !type.isCollection()) {
                     overlap.nullable().add(component);
                 }
             }

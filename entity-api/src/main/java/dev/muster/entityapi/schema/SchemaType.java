@@ -106,6 +106,11 @@ record SchemaType(String name, List<SchemaType> arguments, Nullability nullabili
         return MAP_NAMES.contains(name) && arguments.size() == 2;
     }
 
+    /** Returns whether this is a sequence or a map, which is no value without elements. */
+    boolean isCollection() {
+        return (isSequence() && !isCharArray()) || isMap();
+    }
+
     boolean isArray() {
         return name.equals(ARRAY);
     }

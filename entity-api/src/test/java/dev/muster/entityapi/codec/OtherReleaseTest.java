@@ -132,7 +132,7 @@ class OtherReleaseTest {
     void a_component_that_the_sender_lacks_is_read_as_empty() {
         New.Draw read = (New.Draw) NEW.decodeRequest(OLD.encodeRequest(new Old.Draw(1, Old.Color.RED, new Old.Dot(7))));
 
-        assertThat(read.shape()).isEqualTo(new New.Dot(7, false, 0, 0, null, null, null, null, null));
+        assertThat(read.shape()).isEqualTo(new New.Dot(7, false, 0, 0, null, null, null, List.of(), Map.of()));
     }
 
     private static Object read(Request<New, ?> request) {

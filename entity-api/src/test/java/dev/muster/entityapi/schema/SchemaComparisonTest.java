@@ -28,9 +28,17 @@ class SchemaComparisonTest {
 
     @Test
     void a_required_property_must_be_written_and_not_nullable() {
-        assertThat(stored("event Added(note: String?)", "event Added(note: String!, tags: List<String>!)"))
+        assertThat(stored("event Added(note: String?)", "event Added(note: String!, photo: byte[]!)"))
                 .extracting(Incompatibility::severity)
                 .containsExactly(Severity.SOME_VALUES, Severity.ALL_VALUES);
+    }
+
+    @Test
+    void a_required_collection_may_be_missing_but_not_null() {
+        String reader = "event Added(tags: List<String>!)";
+
+        assertThat(stored("event Added()", reader)).isEmpty();
+        assertThat(stored("event Added(tags: List<String>?)", reader)).hasSize(1);
     }
 
     @Test

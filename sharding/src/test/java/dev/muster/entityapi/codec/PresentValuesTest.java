@@ -68,10 +68,10 @@ class PresentValuesTest {
 
     @ParameterizedTest
     @MethodSource("presentValues")
-    void a_stored_request_has_no_marks_but_its_writer_knows_them(New.Change change) {
+    void the_writer_of_a_stored_request_knows_which_components_have_values(New.Change change) {
         EncodedValue stored = NEW.encodeStoredRequest(change);
 
-        assertThat(PresenceMarks.findMarkedNames(stored.cbor())).isEmpty();
+        assertThat(PresenceMarks.findMarkedNames(stored.cbor())).isSubsetOf("tags", "aliases");
         assertThat(NEW.findMarkedComponents(stored)).hasSize(1);
     }
 

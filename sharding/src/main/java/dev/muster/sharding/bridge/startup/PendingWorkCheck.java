@@ -1,6 +1,5 @@
 package dev.muster.sharding.bridge.startup;
 
-import com.fasterxml.jackson.databind.node.ContainerNode;
 import dev.muster.entities.delivery.DeliveryEntry.HandledMessage;
 import dev.muster.entities.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.entities.delivery.DeliveryEntry.Reminder;
@@ -316,9 +315,8 @@ final class PendingWorkCheck {
             return Optional.of(String.valueOf(unreadable.getMessage()));
         }
         Decoded decoded = protocol.readRequestExactly(request);
-        // Stored requests have no presence marks, so the writer's schema shows whether 0, false or "" is a value.
-        return decoded.findIgnored(ignored -> nullableInRequests.contains(ignored.component())
-                        && !(ignored.emptyValue() instanceof ContainerNode))
+        // Stored requests have few presence marks, so the writer's schema shows whether 0, false or "" is a value.
+        return decoded.findIgnored(ignored -> nullableInRequests.contains(ignored.component()))
                 .map(lost -> lost.recordName() + " has no component [" + lost.name() + "], which has a value")
                 .or(() -> findLoss(protocol, request.name(), requestRisks, decoded, request.cbor()));
     }

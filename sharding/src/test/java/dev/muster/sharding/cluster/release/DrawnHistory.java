@@ -465,9 +465,13 @@ final class DrawnHistory implements AutoCloseable {
                 Object part = before.byKey().get(key);
                 if (!before.byKey().containsKey(key)) {
                     require(
-                            after.byKey().get(key) == null
+                            isNoValue(after.byKey().get(key))
                                     || (after.byKey().get(key) instanceof Leaf leaf && leaf.isZero()),
                             where + " has gained " + read);
+                } else if (part == null
+                        && before.recordId() != 0
+                        && isEmptyCollection(after.byKey().get(key))) {
+                    count("null that is read as empty"); // A release without the collection has stored the record.
                 } else if (reader == Reader.HANDLER
                         && part instanceof Parts
                         && after.byKey().get(key) == null) {
@@ -491,10 +495,14 @@ final class DrawnHistory implements AutoCloseable {
     private static boolean isNoValue(Object part) {
         return part == null
                 || (part instanceof Leaf leaf && leaf.isPrimitive() && leaf.isZero())
-                || (part instanceof Parts parts
-                        && parts.recordId() == 0
-                        && parts.byKey().isEmpty()
-                        && !parts.isOptional());
+                || isEmptyCollection(part);
+    }
+
+    private static boolean isEmptyCollection(Object part) {
+        return part instanceof Parts parts
+                && parts.recordId() == 0
+                && parts.byKey().isEmpty()
+                && !parts.isOptional();
     }
 
     /** Returns empty if the request fails. A reply of null becomes an empty text. */
