@@ -33,11 +33,12 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>Muster calls the function on its own threads, on any node and any number of times, so it must depend only on its
- * arguments and change nothing. A row follows a write shortly after the commit, and erasing an entity removes its row.
+ * arguments and the node's settings, and change nothing. A row follows a write shortly after the commit, and erasing an entity removes its row.
  * If the function throws or blocks, that entity is listed in the {@link ViewStatus} and the others are not affected.
  *
  * <p>A view builds itself from the existing entities when it is new, and again when its row class, its indexes or its
- * {@link #version} have changed. After any other release, it recomputes its rows while it serves. Immutable.
+ * {@link #version} have changed. After any other release, and after a restart of its oldest node, which may
+ * complete a change of settings, it recomputes its rows while it serves. Immutable.
  *
  * @param <R> the class of the rows, which follows the rules for an entity's state and has at most 16 KiB when encoded
  */
@@ -158,6 +159,15 @@ public final class View<R> {
      */
     public View<R> buildInBackground() {
         return new View<>(definition.withBackgroundBuild());
+    }
+
+    /**
+     * Returns a view whose rows depend on no setting, resource or other input besides the state and the code, so that a
+     * restart without a new release does not recompute them. By default, Muster reads all entities again in the
+     * background whenever the oldest node that declares the view has left, and writes the rows that have changed.
+     */
+    public View<R> dependsOnCodeAlone() {
+        return new View<>(definition.withCodeAlone());
     }
 
     /** Returns the name, which appears in logs, metrics and the console. */

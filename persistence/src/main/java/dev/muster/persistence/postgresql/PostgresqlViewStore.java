@@ -154,6 +154,20 @@ public final class PostgresqlViewStore implements ViewStore {
     }
 
     @Override
+    public CompletableFuture<List<Row>> read(long table, List<byte[]> ids) {
+        String sql = ViewConnections.after(
+                ViewPageQuery.PLANNER_SETTINGS,
+                "SELECT stored.* FROM unnest(?::bytea[]) wanted(wanted_id), LATERAL (SELECT " + KeyColumns.ROW_COLUMNS
+                        + " FROM muster_views.view_row WHERE table_id = ? AND id = wanted_id LIMIT 1) stored");
+        List<Object> arguments = List.of(column(ids, id -> id), table);
+        return submit(
+                writes,
+                Purpose.WRITE,
+                statements -> list(statements, sql, arguments, KeyColumns::readRow),
+                withoutSchema -> List.of());
+    }
+
+    @Override
     public CompletableFuture<Optional<Answer<List<Hit>>>> scan(
             long table, int index, List<Range> ranges, boolean isDescending, int limit) {
         ViewPageQuery query = ViewPageQuery.of(table, index, ranges, isDescending, limit);

@@ -65,6 +65,11 @@ final class SqliteViewStore implements ViewStore {
     }
 
     @Override
+    public CompletableFuture<List<Row>> read(long table, List<byte[]> ids) {
+        return read(writes, List.of(), db -> ViewTables.read(db, table, ids));
+    }
+
+    @Override
     public CompletableFuture<Optional<Answer<List<Hit>>>> scan(
             long table, int index, List<Range> ranges, boolean isDescending, int limit) {
         return read(queries, Optional.empty(), db -> ViewTables.scan(db, table, index, ranges, isDescending, limit));

@@ -67,6 +67,8 @@ final class ViewTables {
     private static final String SELECT_READY =
             "SELECT problem_count FROM view_table WHERE id = ? AND name IS NOT NULL AND is_ready";
 
+    private static final String SELECT_ROW =
+            "SELECT " + KeyColumns.ROW_COLUMNS + " FROM view_row WHERE table_id = ? AND id = ?";
     private static final String PUT_ROW = """
             INSERT INTO view_row VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
             ON CONFLICT (table_id, id) DO UPDATE SET version = excluded.version, body = excluded.body,
@@ -166,6 +168,18 @@ final class ViewTables {
         db.update(
                 "UPDATE view_table SET change_count = change_count + ? WHERE id = ?", putRows(db, table, rows), table);
         return true;
+    }
+
+    static List<Row> read(JournalConnection db, long table, List<byte[]> ids) throws SQLException {
+        List<Row> found = new ArrayList<>();
+        for (byte[] id : ids) {
+            try (ResultSet row = db.query(SELECT_ROW, table, id)) {
+                if (row.next()) {
+                    found.add(KeyColumns.readRow(row));
+                }
+            }
+        }
+        return found;
     }
 
     static Optional<Answer<List<Hit>>> scan(

@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -129,6 +130,18 @@ public final class InMemoryViewStore implements ViewStore {
             rows.forEach(contents::put);
         }
         return completedFuture(contents != null);
+    }
+
+    @Override
+    public synchronized CompletableFuture<List<Row>> read(long table, List<byte[]> ids) {
+        Contents contents = tables.get(table);
+        return completedFuture(
+                contents == null
+                        ? List.of()
+                        : ids.stream()
+                                .map(contents.rows::get)
+                                .filter(Objects::nonNull)
+                                .toList());
     }
 
     @Override

@@ -1,6 +1,7 @@
 package dev.muster.persistence.view;
 
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -40,7 +41,14 @@ public interface ViewStore {
      * @param body null if the entity has no row; the version is stored anyway, to reject late writers
      * @param keys the row's unique key in each index, starting with index 1; empty if the body is null
      */
-    record Row(byte[] id, long version, byte @Nullable [] body, List<byte[]> keys) {}
+    record Row(byte[] id, long version, byte @Nullable [] body, List<byte[]> keys) {
+        /** Returns whether writing this row would change the stored row of the same entity. */
+        public boolean changes(Row stored) {
+            return version == stored.version
+                    ? !Arrays.equals(body, stored.body) || !Arrays.deepEquals(keys.toArray(), stored.keys.toArray())
+                    : version > stored.version;
+        }
+    }
 
     /** Records why an entity's row is missing or outdated. It does not replace a stored problem's {@code sinceMillis}. */
     record Problem(byte[] id, long sinceMillis, byte[] body) {}
@@ -76,6 +84,9 @@ public interface ViewStore {
 
     /** Writes rows with distinct ids, and leaves the step alone. Returns false if the table is retired. */
     CompletableFuture<Boolean> write(long table, List<Row> rows);
+
+    /** Returns the stored rows with these ids, including those without a body. */
+    CompletableFuture<List<Row>> read(long table, List<byte[]> ids);
 
     /**
      * Returns the first rows in 1 to 100 disjoint ranges of an index, ordered by {@link Hit#position}, or empty if the

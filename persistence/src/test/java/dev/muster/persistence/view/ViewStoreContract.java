@@ -69,6 +69,19 @@ public abstract class ViewStoreContract {
     }
 
     @Test
+    void reading_by_id_returns_the_rows_of_that_table_as_they_were_written() {
+        Row listed = row("listed", 3, "body", "1", "2", "3", "4", "5", "6", "7", "8");
+        Row removed = removal("removed", 4);
+        Table table = tableWith(store, listed, removed, row("other", 1, "body"));
+        tableWith(store, row("missing", 1, "body"));
+
+        List<Row> found = store.read(table.id(), List.of(bytes("listed"), bytes("missing"), bytes("removed")))
+                .join();
+
+        assertThat(found).usingRecursiveFieldByFieldElementComparator().containsExactlyInAnyOrder(listed, removed);
+    }
+
+    @Test
     void a_table_answers_no_query_until_it_is_ready() {
         Table table = store.open("building").join();
         Progress building = new Progress("é'", "\\x00", false);

@@ -19,6 +19,16 @@ final class CodeRoles {
         return classes.isEmpty() ? List.of() : List.of(PREFIX + CodeHash.of(classes));
     }
 
+    /**
+     * Returns a code that stands for the settings, resources and whatever else a function may read on the members that
+     * declare a view. These cannot be hashed, but changing them replaces all members, and so the oldest one. The last
+     * change of the oldest member in a rolling restart comes when no former member is left, in whichever order they go.
+     * Waiting for all members of the previous scan would miss that, if the scan began during the restart.
+     */
+    static String settingsOf(long oldestMemberUid) {
+        return "settings of " + oldestMemberUid;
+    }
+
     static String codeIn(Collection<String> roles) {
         return roles.stream()
                 .filter(role -> role.startsWith(PREFIX))

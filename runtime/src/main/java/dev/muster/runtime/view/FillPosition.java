@@ -24,7 +24,8 @@ import java.util.stream.Stream;
  *
  * @param offset in the change log
  * @param scan the cursor in the list of ids, {@link #SCAN_START} or {@link #SCAN_END}
- * @param codes the {@link CodeHash} of each member that may have written rows since the latest scan began
+ * @param codes the {@link CodeHash} of each member that may have written rows since the latest scan began, and the
+ *     {@linkplain CodeRoles#settingsOf settings} in that time
  * @param finishedPasses counts the passes over the ids and the failures; it is not stored
  * @param skipped the stored extensions that this release does not know
  */

@@ -33,6 +33,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.Address;
@@ -262,7 +263,7 @@ public final class NodeViews implements AutoCloseable {
             boolean isSuperseded =
                     views.workerOf(view).filter(ViewWorker::hasBeenSuperseded).isPresent();
             boolean isChosen = choice.shouldRun(view.tableName(), ranking.indexOf(cluster.selfAddress()), isSuperseded);
-            views.setMemberCodes(view, findCodes(view.tableName(), state));
+            views.setMemberCodes(view, findCodes(view, state));
             views.setAssigned(view, isChosen);
             if (ranking.size() > 1) {
                 views.workerOf(view)
@@ -301,10 +302,15 @@ public final class NodeViews implements AutoCloseable {
         }
     }
 
-    private static Set<String> findCodes(TableName table, CurrentClusterState state) {
-        return membersOf(state).stream()
-                .filter(member -> member.hasRole(table.role()))
-                .map(member -> CodeRoles.codeIn(member.getRoles()))
+    private static Set<String> findCodes(LocalView<?> view, CurrentClusterState state) {
+        List<Member> declaring = membersOf(state).stream()
+                .filter(member -> member.hasRole(view.tableName().role()))
+                .toList();
+        Optional<String> settings = declaring.stream()
+                .min(Member.ageOrdering())
+                .filter(oldest -> !view.definition().dependsOnCodeAlone())
+                .map(oldest -> CodeRoles.settingsOf(oldest.uniqueAddress().longUid()));
+        return Stream.concat(declaring.stream().map(member -> CodeRoles.codeIn(member.getRoles())), settings.stream())
                 .collect(Collectors.toSet());
     }
 

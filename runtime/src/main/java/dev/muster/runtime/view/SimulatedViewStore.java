@@ -87,6 +87,11 @@ record SimulatedViewStore(Database database, SimulatedReads connection, Runnable
     }
 
     @Override
+    public CompletableFuture<List<Row>> read(long table, List<byte[]> ids) {
+        return read(memory -> memory.read(table, ids));
+    }
+
+    @Override
     public CompletableFuture<Optional<Answer<List<Hit>>>> scan(
             long table, int index, List<Range> ranges, boolean isDescending, int limit) {
         return read(memory -> memory.scan(table, index, ranges, isDescending, limit));

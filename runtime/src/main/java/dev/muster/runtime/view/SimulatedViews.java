@@ -7,6 +7,7 @@ import dev.muster.sharding.testkit.simulation.SimulatedApplication;
 import dev.muster.sharding.testkit.simulation.SimulatedCluster;
 import dev.muster.sharding.testkit.simulation.SimulatedNode;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
@@ -32,6 +33,7 @@ public final class SimulatedViews {
     private final Map<SimulatedNode, DeclaredViews> testNodes = new LinkedHashMap<>();
 
     private final IdentityHashMap<SimulatedApplication, String> codeByRelease = new IdentityHashMap<>();
+    private final Map<SimulatedNode, Integer> uids = new HashMap<>();
     private int lateWrites;
 
     private SimulatedViews(SimulatedCluster cluster) {
@@ -127,11 +129,18 @@ public final class SimulatedViews {
     /** A write by a replaced release changes the result, which makes the worker recompute the rows. */
     private Set<String> findCodes(TableName table) {
         Set<String> codes = new HashSet<>(Set.of("late " + lateWrites));
-        members.forEach((member, views) -> {
-            if (views.all().stream().anyMatch(view -> view.tableName().equals(table))) {
-                codes.add(codeOf(member));
+        boolean isOldest = true;
+        for (Map.Entry<SimulatedNode, DeclaredViews> member : members.entrySet()) {
+            for (LocalView<?> view : member.getValue().all()) {
+                if (view.tableName().equals(table)) {
+                    codes.add(codeOf(member.getKey()));
+                    if (isOldest && !view.definition().dependsOnCodeAlone()) {
+                        codes.add(CodeRoles.settingsOf(uids.computeIfAbsent(member.getKey(), first -> uids.size())));
+                    }
+                    isOldest = false;
+                }
             }
-        });
+        }
         return codes;
     }
 

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -47,7 +48,8 @@ import org.slf4j.Logger;
  * has been committed. Retries also poll the workflows that write patches, which the change log does not report.
  *
  * <p>Releases with different code can share a table, and any of their nodes may write a row. Once the last member with
- * some code has gone, a further scan therefore recomputes every row, while the table stays ready.
+ * some code has gone, a further scan therefore recomputes every row, while the table stays ready. The same happens for
+ * settings; see {@link CodeRoles#settingsOf}. Such a scan writes only the rows that differ from the stored ones.
  */
 final class TableFiller {
     private static final Logger LOG = OneLineLogger.of(TableFiller.class);
@@ -103,7 +105,7 @@ final class TableFiller {
     /** The position up to which everything has been loaded. */
     private FillPosition loaded;
 
-    /** The {@link CodeHash} of each member that declares the table. */
+    /** The {@link CodeHash} of each member that declares the table, and the {@linkplain CodeRoles#settingsOf settings}. */
     private Set<String> memberCodes;
 
     private Pass pass;
@@ -126,6 +128,9 @@ final class TableFiller {
     private boolean isReadingPage;
     private boolean isCommitting;
     private boolean isCommitDue;
+
+    /** Whether the unwritten rows include some that a pass has loaded for a ready table, and that may be stored already. */
+    private boolean hasRecomputedRows;
 
     private long lastCommitNanos;
     private long oldestUnwrittenMillis = Long.MAX_VALUE;
@@ -351,7 +356,9 @@ final class TableFiller {
             }
             isRescanning = lacksPolledIds && queued.isReady();
             if (hasRowsOfOtherCode()) {
-                LOG.info("Recomputing the rows of the view [{}], because the code has changed", name.view());
+                LOG.info(
+                        "Recomputing the rows of the view [{}], because the code or the settings may have changed",
+                        name.view());
                 isRescanning = true;
                 isRecomputing = true;
                 queued = queued.withCodes(memberCodes);
@@ -381,6 +388,8 @@ final class TableFiller {
                 () -> loader.load(load.entityId, load.isRetry, slot).whenComplete((result, failure) -> slot.release()),
                 result -> {
                     isCommitDue |= lane == Lane.CHANGES;
+                    hasRecomputedRows |=
+                            lane == Lane.BACKGROUND && table.progress().isReady();
                     onLoaded(load, result);
                 }));
     }
@@ -469,9 +478,29 @@ final class TableFiller {
         oldestUnwrittenMillis = Long.MAX_VALUE;
         isCommitting = true;
         isCommitDue = false;
-        run(
-                () -> host.store().commit(table.id(), table.step(), progress, rows, problems, solved),
-                committed -> onCommitted(committed, position, rows.size()));
+        Consumer<List<Row>> commit = changed -> run(
+                () -> host.store().commit(table.id(), table.step(), progress, changed, problems, solved),
+                committed -> onCommitted(committed, position, changed.size()));
+        if (hasRecomputedRows && !rows.isEmpty()) {
+            run(
+                    () -> host.store()
+                            .read(table.id(), rows.stream().map(Row::id).toList()),
+                    storedRows -> commit.accept(retainChanged(rows, storedRows)));
+        } else {
+            commit.accept(rows);
+        }
+        hasRecomputedRows = false;
+    }
+
+    private static List<Row> retainChanged(List<Row> rows, List<Row> storedRows) {
+        Map<byte[], Row> storedById = new TreeMap<>(FieldFilter.KEY_ORDER);
+        storedRows.forEach(stored -> storedById.put(stored.id(), stored));
+        return rows.stream()
+                .filter(row -> {
+                    Row stored = storedById.get(row.id());
+                    return stored == null || row.changes(stored);
+                })
+                .toList();
     }
 
     private void onCommitted(Optional<Table> committed, FillPosition position, int rowCount) {

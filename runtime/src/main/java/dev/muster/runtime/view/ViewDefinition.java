@@ -28,6 +28,7 @@ public final class ViewDefinition<R> {
     private final List<List<RowField<R>>> indexes;
     private final int version;
     private final boolean isBuiltInBackground;
+    private final boolean dependsOnCodeAlone;
 
     /** Null if the application has not declared it. */
     private final @Nullable ViewAccess<R> access;
@@ -47,12 +48,14 @@ public final class ViewDefinition<R> {
             List<List<RowField<R>>> indexes,
             int version,
             boolean isBuiltInBackground,
+            boolean dependsOnCodeAlone,
             @Nullable ViewAccess<R> access) {
         this.access = access;
         this.rows = rows;
         this.indexes = indexes;
         this.version = version;
         this.isBuiltInBackground = isBuiltInBackground;
+        this.dependsOnCodeAlone = dependsOnCodeAlone;
     }
 
     /**
@@ -89,6 +92,7 @@ public final class ViewDefinition<R> {
                 List.of(),
                 1,
                 false,
+                false,
                 null);
     }
 
@@ -108,22 +112,27 @@ public final class ViewDefinition<R> {
         }
         List<List<RowField<R>>> extended = new ArrayList<>(indexes);
         extended.add(index);
-        return new ViewDefinition<>(rows, List.copyOf(extended), version, isBuiltInBackground, access);
+        return new ViewDefinition<>(
+                rows, List.copyOf(extended), version, isBuiltInBackground, dependsOnCodeAlone, access);
     }
 
     public ViewDefinition<R> withVersion(int newVersion) {
         if (newVersion < 1) {
             throw new IllegalArgumentException("the version of a view must be at least 1, was " + newVersion);
         }
-        return new ViewDefinition<>(rows, indexes, newVersion, isBuiltInBackground, access);
+        return new ViewDefinition<>(rows, indexes, newVersion, isBuiltInBackground, dependsOnCodeAlone, access);
     }
 
     public ViewDefinition<R> withBackgroundBuild() {
-        return new ViewDefinition<>(rows, indexes, version, true, access);
+        return new ViewDefinition<>(rows, indexes, version, true, dependsOnCodeAlone, access);
+    }
+
+    public ViewDefinition<R> withCodeAlone() {
+        return new ViewDefinition<>(rows, indexes, version, isBuiltInBackground, true, access);
     }
 
     public ViewDefinition<R> withAccess(ViewAccess<R> newAccess) {
-        return new ViewDefinition<>(rows, indexes, version, isBuiltInBackground, newAccess);
+        return new ViewDefinition<>(rows, indexes, version, isBuiltInBackground, dependsOnCodeAlone, newAccess);
     }
 
     @Nullable
@@ -153,6 +162,10 @@ public final class ViewDefinition<R> {
 
     boolean isBuiltInBackground() {
         return isBuiltInBackground;
+    }
+
+    boolean dependsOnCodeAlone() {
+        return dependsOnCodeAlone;
     }
 
     /** Returns the declared indexes, which the store numbers from 1. */

@@ -30,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import java.util.stream.IntStream;
@@ -313,6 +314,34 @@ abstract class NodeViewsContract {
             assertThat(pricesOnAllPages(anns)).containsExactly(1L, 2L);
             calls.release(1000);
             await().atMost(PATIENCE).until(() -> pricesOnAllPages(anns).equals(List.of(-2L, -1L)));
+        }
+    }
+
+    @Test
+    void a_restart_with_another_setting_recomputes_the_rows_while_the_view_serves() {
+        AtomicInteger surcharge = new AtomicInteger();
+        Semaphore calls = new Semaphore(Integer.MAX_VALUE);
+        View<Long> prices = View.ofEvents("prices", Lot.class, Long.class, (id, lot) -> {
+            calls.acquireUninterruptibly();
+            return Optional.of(lot.price() + (lot.seller().equals("ann") ? surcharge.get() : 0));
+        });
+        try (Node node = builder().view(prices).start()) {
+            node.entity(Lot.class, "a").await(new Lot.Offer("ann", 1));
+            node.entity(Lot.class, "b").await(new Lot.Offer("bob", 2));
+            await().atMost(PATIENCE)
+                    .ignoreExceptions()
+                    .until(() -> get(node.view(prices).count()) == 2);
+        }
+        surcharge.set(10);
+        calls.drainPermits();
+
+        try (Node node = builder().view(prices).start()) {
+            await().atMost(PATIENCE).until(() -> calls.getQueueLength() == 2);
+            assertThat(get(node.view(prices).page(5)).values()).containsExactly(1L, 2L);
+            await().atMost(PATIENCE).until(() -> node.readiness().faults().isEmpty());
+            calls.release(1000);
+            await().atMost(PATIENCE)
+                    .until(() -> get(node.view(prices).page(5)).values().equals(List.of(11L, 2L)));
         }
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.muster.persistence.sqlite.SqliteStore;
+import dev.muster.persistence.view.ViewStore.Table;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.View;
@@ -18,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -252,6 +254,83 @@ class SqliteViewsTest extends NodeViewsContract {
             assertThat(replays).hasValueGreaterThan(3);
             assertThat(rebuilt.fault()).isNull();
         }
+    }
+
+    @Test
+    void a_restart_writes_only_the_rows_that_have_changed() {
+        AtomicInteger surcharge = new AtomicInteger();
+        View<Long> prices =
+                View.ofEvents("prices", Lot.class, Long.class, (id, lot) -> Optional.of(lot.price() * surcharge.get()));
+        Table built;
+        try (Node node = builder().view(prices).start()) {
+            IntStream.range(0, 450)
+                    .mapToObj(n -> node.entity(Lot.class, "lot " + n).ask(new Lot.Offer("ann", n == 7 ? 1 : 0)))
+                    .toList()
+                    .forEach(NodeViewsContract::get);
+            await().atMost(PATIENCE)
+                    .ignoreExceptions()
+                    .until(() -> get(node.view(prices).count()) == 450);
+            built = tableOf(node);
+        }
+        surcharge.set(10);
+
+        try (Node node = builder().view(prices).start()) {
+            awaitScanAfter(node, positionOf(built).codes());
+
+            assertThat(get(node.view(prices).page(500)).values()).containsOnlyOnce(10L);
+            assertThat(tableOf(node).changeCount()).isEqualTo(built.changeCount() + 1);
+        }
+    }
+
+    /** The first node builds the view alone. When it has gone, a node with the old setting is still left. */
+    @Test
+    @SuppressWarnings("try") // The nodes stop before the end of their blocks.
+    void a_rolling_restart_with_another_setting_leaves_no_row_of_the_old_one() {
+        try (Node first = builder().view(surcharges(0)).start()) {
+            first.entity(Lot.class, "a").await(new Lot.Offer("ann", 1));
+            awaitSurcharge(first, 0);
+            try (Node second = joining(first).view(surcharges(0)).start();
+                    Node third = joining(first).view(surcharges(10)).start()) {
+                Set<String> formerCodes = positionOf(tableOf(third)).codes();
+                first.close();
+                awaitScanAfter(third, formerCodes);
+                get(second.view(surcharges(0)).including("a").page(1));
+
+                second.close();
+
+                awaitSurcharge(third, 10);
+            }
+        }
+    }
+
+    private Node.Builder joining(Node seed) {
+        return builder().seeds(seed.self().node().address());
+    }
+
+    private static View<Integer> surcharges(int setting) {
+        return View.ofEvents("surcharges", Lot.class, Integer.class, (id, lot) -> Optional.of(setting));
+    }
+
+    private static void awaitSurcharge(Node node, int expected) {
+        await().atMost(PATIENCE)
+                .ignoreExceptions()
+                .until(() -> get(node.view(surcharges(expected)).page(1)).values(), List.of(expected)::equals);
+    }
+
+    private static void awaitScanAfter(Node node, Set<String> formerCodes) {
+        await().atMost(PATIENCE)
+                .until(
+                        () -> positionOf(tableOf(node)),
+                        position -> !position.codes().containsAll(formerCodes) && !position.isScanning());
+    }
+
+    private static Table tableOf(Node node) {
+        return get(SqliteStore.of(node.system()).viewStore().orElseThrow().listTables())
+                .get(0);
+    }
+
+    private static FillPosition positionOf(Table table) {
+        return FillPosition.of(table.progress()).orElseThrow();
     }
 
     @Test
