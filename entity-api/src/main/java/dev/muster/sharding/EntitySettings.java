@@ -27,6 +27,7 @@ import java.time.Duration;
  * @param heldMessages how many messages a node buffers for shards of this type whose owner is unknown. From 1 to
  *     10,000,000; the default is 100,000
  * @param groupCommit whether queued requests commit their writes together; off by default. See {@link #withGroupCommit}
+ * @param uncheckedState whether handlers work on the state without a copy; off by default. See {@link #withUncheckedState}
  */
 public record EntitySettings(
         PassivationSettings passivation,
@@ -36,7 +37,8 @@ public record EntitySettings(
         Duration stopDeadline,
         RestartBackoff restartBackoff,
         int heldMessages,
-        boolean groupCommit) {
+        boolean groupCommit,
+        boolean uncheckedState) {
     /**
      * Validates the settings.
      *
@@ -60,13 +62,14 @@ public record EntitySettings(
                 Duration.ofSeconds(10),
                 RestartBackoff.defaults(),
                 100_000,
+                false,
                 false);
     }
 
     /** Returns a copy with all passivation settings replaced. The default is {@link PassivationSettings#defaults()}. */
     public EntitySettings withPassivation(PassivationSettings value) {
         return new EntitySettings(
-                value, snapshots, askTimeout, remember, stopDeadline, restartBackoff, heldMessages, groupCommit);
+                value, snapshots, askTimeout, remember, stopDeadline, restartBackoff, heldMessages, groupCommit, uncheckedState);
     }
 
     /**
@@ -102,7 +105,7 @@ public record EntitySettings(
     /** Returns a copy with all snapshot settings replaced. The default is {@link SnapshotSettings#defaults()}. */
     public EntitySettings withSnapshots(SnapshotSettings value) {
         return new EntitySettings(
-                passivation, value, askTimeout, remember, stopDeadline, restartBackoff, heldMessages, groupCommit);
+                passivation, value, askTimeout, remember, stopDeadline, restartBackoff, heldMessages, groupCommit, uncheckedState);
     }
 
     /**
@@ -138,7 +141,7 @@ public record EntitySettings(
      */
     public EntitySettings withAskTimeout(Duration timeout) {
         return new EntitySettings(
-                passivation, snapshots, timeout, remember, stopDeadline, restartBackoff, heldMessages, groupCommit);
+                passivation, snapshots, timeout, remember, stopDeadline, restartBackoff, heldMessages, groupCommit, uncheckedState);
     }
 
     /**
@@ -149,7 +152,7 @@ public record EntitySettings(
      */
     public EntitySettings withRemember(Remember mode) {
         return new EntitySettings(
-                passivation, snapshots, askTimeout, mode, stopDeadline, restartBackoff, heldMessages, groupCommit);
+                passivation, snapshots, askTimeout, mode, stopDeadline, restartBackoff, heldMessages, groupCommit, uncheckedState);
     }
 
     /**
@@ -160,7 +163,7 @@ public record EntitySettings(
      */
     public EntitySettings withStopDeadline(Duration deadline) {
         return new EntitySettings(
-                passivation, snapshots, askTimeout, remember, deadline, restartBackoff, heldMessages, groupCommit);
+                passivation, snapshots, askTimeout, remember, deadline, restartBackoff, heldMessages, groupCommit, uncheckedState);
     }
 
     /**
@@ -173,7 +176,7 @@ public record EntitySettings(
     public EntitySettings withRestartBackoff(Duration minBackoff, Duration maxBackoff) {
         RestartBackoff value = new RestartBackoff(minBackoff, maxBackoff);
         return new EntitySettings(
-                passivation, snapshots, askTimeout, remember, stopDeadline, value, heldMessages, groupCommit);
+                passivation, snapshots, askTimeout, remember, stopDeadline, value, heldMessages, groupCommit, uncheckedState);
     }
 
     /**
@@ -185,7 +188,7 @@ public record EntitySettings(
      */
     public EntitySettings withHeldMessages(int maxMessages) {
         return new EntitySettings(
-                passivation, snapshots, askTimeout, remember, stopDeadline, restartBackoff, maxMessages, groupCommit);
+                passivation, snapshots, askTimeout, remember, stopDeadline, restartBackoff, maxMessages, groupCommit, uncheckedState);
     }
 
     /**
@@ -199,7 +202,21 @@ public record EntitySettings(
      */
     public EntitySettings withGroupCommit() {
         return new EntitySettings(
-                passivation, snapshots, askTimeout, remember, stopDeadline, restartBackoff, heldMessages, true);
+                passivation, snapshots, askTimeout, remember, stopDeadline, restartBackoff, heldMessages, true, uncheckedState);
+    }
+
+    /**
+     * Returns a copy for a type with a large mutable state. By default, Muster copies the mutable parts of the state for
+     * each handler, to undo the changes of a rejected request and to fail a request that does not store its changes. This
+     * turns off both, so the cost of a request no longer grows with the state.
+     *
+     * <p>Memory then holds whatever a handler has left. Later requests see a change that was not stored, until a
+     * passivation, a move or a failure discards it, or a later write or snapshot stores it. So change the state only in
+     * {@code apply}, or just before {@code save}.
+     */
+    public EntitySettings withUncheckedState() {
+        return new EntitySettings(
+                passivation, snapshots, askTimeout, remember, stopDeadline, restartBackoff, heldMessages, groupCommit, true);
     }
 
     static void requireBetween(String name, Duration value, Duration min, Duration max) {

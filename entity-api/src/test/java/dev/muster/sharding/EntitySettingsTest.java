@@ -47,7 +47,8 @@ class EntitySettingsTest {
                 .withRemember(Remember.ENTITIES)
                 .withStopDeadline(Duration.ofSeconds(5))
                 .withRestartBackoff(Duration.ofSeconds(6), Duration.ofSeconds(7))
-                .withHeldMessages(8);
+                .withHeldMessages(8)
+                .withUncheckedState();
 
         assertThat(settings)
                 .isEqualTo(new EntitySettings(
@@ -58,6 +59,7 @@ class EntitySettingsTest {
                         Duration.ofSeconds(5),
                         new RestartBackoff(Duration.ofSeconds(6), Duration.ofSeconds(7)),
                         8,
+                        true,
                         true));
     }
 

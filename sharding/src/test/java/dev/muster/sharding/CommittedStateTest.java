@@ -127,7 +127,8 @@ class CommittedStateTest {
         try (ClusterKit kit = open(1, false)) {
             EntityRef<Saved> saved = kit.entity(Saved.class, "a");
             saved.await(new Saved.Put(1, Ending.WRITE));
-            saved.once("key").await(new Saved.Put(2, Ending.REPLY));
+            assertThatThrownBy(() -> saved.once("key").await(new Saved.Put(2, Ending.REJECT)))
+                    .isInstanceOf(RequestRejected.class);
             kit.advance(UNTIL_PASSIVATED);
 
             assertThat(saved.await(new Saved.Get()).all).containsExactly(1);
@@ -138,7 +139,6 @@ class CommittedStateTest {
     void unsaved_changes_are_undone_without_what_on_activate_has_prepared() {
         try (ClusterKit kit = open(1, false)) {
             EntityRef<Saved> saved = kit.entity(Saved.class, "a");
-            saved.await(new Saved.Put(2, Ending.REPLY));
             assertThatThrownBy(() -> saved.await(new Saved.Put(1, Ending.REJECT)))
                     .isInstanceOf(RequestRejected.class);
 

@@ -3,152 +3,212 @@ package dev.muster.sharding;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Date;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
-import java.util.stream.IntStream;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
-/** Tests that the state in memory is what a restart would read, whatever an entity changes in place. */
-@SuppressWarnings({"SameNameButDifferent", "JavaUtilDate"}) // Each release has its own beans of the same name.
 class UnsavedChangesTest {
-    private static final int SIZE = 5000;
+    private static final String REMEDY = "without storing the change";
+    private static final Duration UNTIL_PASSIVATED = Duration.ofHours(1);
+
+    record Label(String text) {}
+
+    @WireBean
+    public static class Stock {
+        public int count;
+        public Set<String> codes = new HashSet<>(Set.of("Aa", "BB")); // They have the same hash code.
+        public Map<String, Label> labels = new HashMap<>(Map.of("a", new Label("old")));
+        public Map<String, List<String>> byShelf = new HashMap<>(Map.of("empty", new ArrayList<>()));
+        public Map<String, Map<String, List<String>>> byRoom = new HashMap<>();
+        public List<String> notes;
+        transient int reads;
+    }
 
     enum Ending {
         REPLY,
-        REJECT,
-        EMPTY_WRITE,
-        IN_THEN_REPLY,
-        IN_THEN_RUN
+        KEYED_REPLY,
+        THEN_REPLY
     }
 
-    record Numbers(List<Integer> all) {
-        static Numbers initial() {
-            return new Numbers(new ArrayList<>(IntStream.range(0, SIZE).boxed().toList()));
-        }
+    static final class Store extends DurableEntity<Store, Stock> {
+        record Change(Ending ending) implements Request<Store, Integer> {}
 
-        Numbers spoil() {
-            all.add(-1);
-            return this;
-        }
-    }
+        record Refuse() implements Request<Store, Void> {}
 
-    static final class Sheet extends DurableEntity<Sheet, Numbers> {
-        record Spoil(Ending ending) implements Request<Sheet, Numbers> {}
+        record Save() implements Request<Store, Void> {}
 
-        record Add() implements Request<Sheet, Integer> {}
+        record Get() implements Request<Store, Stock> {}
 
-        Sheet() {
-            super(Numbers.initial());
-            on(Spoil.class, spoil -> switch (spoil.ending()) {
-                case REPLY, EMPTY_WRITE -> reply(state().spoil());
-                case REJECT -> reject("" + state().spoil().all().size());
-                case IN_THEN_REPLY -> save(state()).thenReply(Numbers::spoil);
-                case IN_THEN_RUN -> save(state()).thenRun(Numbers::spoil).thenReply(numbers -> null);
+        Store(Consumer<Stock> change) {
+            super(new Stock());
+            on(Store.Get.class, get -> reply(state()));
+            on(Store.Save.class, save -> save(state()).thenDone());
+            on(Refuse.class, refuse -> {
+                change.accept(state());
+                return reject("invalid");
             });
-            on(Add.class, add -> {
-                state().all().add(0);
-                return save(state()).thenReply(numbers -> numbers.all().size());
+            on(Change.class, request -> {
+                if (request.ending() == Ending.THEN_REPLY) {
+                    return save(state()).thenReply(saved -> {
+                        change.accept(saved);
+                        return saved.count;
+                    });
+                }
+                change.accept(state());
+                return reply(state().count);
             });
         }
     }
 
-    record Added(List<Integer> seen) {}
+    static final class Queue extends EventSourcedEntity<Queue, Queue.Jobs, Queue.Moved> {
+        record Jobs(List<String> waiting, List<String> taken) {}
 
-    static final class Log extends EventSourcedEntity<Log, Numbers, Added> {
-        record Spoil(Ending ending) implements Request<Log, Numbers> {}
+        record Moved(String job, boolean isTaken) {}
 
-        record SpoilAndAdd() implements Request<Log, Integer> {}
+        record Take(boolean storesEvent) implements Request<Queue, String> {}
 
-        Log() {
-            super(Numbers.initial());
-            on(Spoil.class, spoil -> switch (spoil.ending()) {
-                case REPLY -> reply(state().spoil());
-                case REJECT -> reject("" + state().spoil().all().size());
-                case EMPTY_WRITE -> persist().thenReply(Numbers::spoil);
-                case IN_THEN_REPLY -> persist(new Added(List.of())).thenReply(Numbers::spoil);
-                case IN_THEN_RUN ->
-                    persist(new Added(List.of())).thenRun(Numbers::spoil).thenReply(numbers -> null);
+        record Get() implements Request<Queue, Jobs> {}
+
+        Queue() {
+            super(new Jobs(new ArrayList<>(List.of("a", "b")), new ArrayList<>()));
+            on(Queue.Get.class, get -> reply(state()));
+            on(Take.class, take -> {
+                String job = state().waiting().remove(0);
+                return persist(new Moved(job, take.storesEvent())).thenReply(jobs -> job);
             });
-            on(
-                    SpoilAndAdd.class,
-                    add -> persist(new Added(state().spoil().all()))
-                            .thenReply(numbers -> numbers.all().size()));
         }
 
-        /** Adds one number if the event has a spoiled list. */
         @Override
-        protected Numbers apply(Numbers numbers, Added event) {
-            if (event.seen().contains(-1)) {
-                numbers.all().add(0);
+        protected Jobs apply(Jobs jobs, Moved moved) {
+            if (moved.isTaken()) {
+                jobs.waiting().remove(moved.job());
+                jobs.taken().add(moved.job());
             }
-            return numbers;
+            return jobs;
         }
     }
 
     @ParameterizedTest
     @EnumSource
-    void a_change_that_is_not_saved_reaches_only_the_reply(Ending ending) {
-        try (ClusterKit app = ClusterKit.of(
-                ClusterKit.application().entity(Sheet.class, Sheet::new).entity(Log.class, Log::new), 1)) {
-            EntityRef<Sheet> sheet = app.entity(Sheet.class, "s");
-            EntityRef<Log> log = app.entity(Log.class, "l");
+    void a_request_fails_if_its_change_is_not_stored(Ending ending) {
+        try (ClusterKit kit = open(stock -> stock.count++, EntitySettings.defaults())) {
+            EntityRef<Store> store = kit.entity(Store.class, "a");
 
-            assertThat(List.of(
-                            sheet.ask(new Sheet.Spoil(ending)),
-                            sheet.once("key").ask(new Sheet.Spoil(ending)),
-                            log.ask(new Log.Spoil(ending)),
-                            log.once("key").ask(new Log.Spoil(ending))))
-                    .extracting(reply -> app.await(reply.handle((numbers, failure) ->
-                            numbers == null ? 0 : numbers.all().size())))
-                    .containsOnly(ending == Ending.REJECT || ending == Ending.IN_THEN_RUN ? 0 : SIZE + 1);
+            assertThatThrownBy(() -> change(store, ending))
+                    .isInstanceOf(EntityFailed.class)
+                    .hasMessageContainingAll(REMEDY, "save(state())");
 
-            assertThat(sheet.await(new Sheet.Add())).isEqualTo(SIZE + 1);
-            assertThat(log.await(new Log.SpoilAndAdd())).isEqualTo(SIZE + 1);
-            app.restart();
-            assertThat(sheet.await(new Sheet.Add())).isEqualTo(SIZE + 2);
-            assertThat(log.await(new Log.SpoilAndAdd())).isEqualTo(SIZE + 2);
+            assertThat(store.await(new Store.Get()).count).isZero();
         }
     }
 
-    @Wire("Profile")
-    static final class Plain extends DurableEntity<Plain, Plain.State> {
-        @WireBean
-        static final class State {
-            public String name;
-        }
+    static Stream<Named<Consumer<Stock>>> changes() {
+        return Stream.of(
+                Named.of("another value", stock -> stock.labels.put("a", new Label("new"))),
+                Named.of("an entry with an empty record", stock -> stock.labels.put("b", new Label(null))),
+                Named.of("an entry with null", stock -> stock.labels.put("b", null)),
+                Named.of("the removal of an empty list", stock -> stock.byShelf.remove("empty")),
+                Named.of("a new list with an element", stock -> stock.notes = new ArrayList<>(List.of("a"))),
+                Named.of("an emptied set", stock -> stock.codes.clear()));
+    }
 
-        Plain() {
-            super(new State());
+    @ParameterizedTest
+    @MethodSource("changes")
+    void any_stored_value_counts_as_a_change(Consumer<Stock> change) {
+        try (ClusterKit kit = open(change, EntitySettings.defaults())) {
+            assertThatThrownBy(() -> change(kit.entity(Store.class, "a"), Ending.REPLY))
+                    .hasMessageContaining(REMEDY);
         }
     }
 
-    @Wire("Profile")
-    static final class Dated extends DurableEntity<Dated, Dated.State> {
-        @WireBean
-        static final class State {
-            public String name;
-            public Date created = new Date();
-            public Date seen = new Date(0);
-        }
+    static Stream<Named<Consumer<Stock>>> nonChanges() {
+        return Stream.of(
+                Named.of("a lazy field", stock -> stock.notes = new ArrayList<>()),
+                Named.of("a lazy entry", stock -> stock.byShelf.computeIfAbsent("new", key -> new ArrayList<>())),
+                Named.of("nested lazy entries", stock -> stock.byRoom
+                        .computeIfAbsent("room", key -> new HashMap<>())
+                        .computeIfAbsent("shelf", key -> new ArrayList<>())),
+                Named.of("an equal value", stock -> stock.labels.put("a", new Label("old"))),
+                Named.of("an element that is put back", stock -> {
+                    String first = stock.codes.iterator().next();
+                    stock.codes.remove(first);
+                    stock.codes.add(first);
+                }),
+                Named.of("a transient field", stock -> stock.reads++));
+    }
 
-        Dated() {
-            super(new State());
+    @ParameterizedTest
+    @MethodSource("nonChanges")
+    void a_request_that_leaves_the_same_values_succeeds(Consumer<Stock> change) {
+        for (Ending ending : Ending.values()) {
+            try (ClusterKit kit = open(change, EntitySettings.defaults())) {
+                EntityRef<Store> store = kit.entity(Store.class, "a");
+
+                assertThat(change(store, ending)).isZero();
+
+                assertThat(store.await(new Store.Get()).byShelf).containsOnlyKeys("empty");
+            }
         }
     }
 
     @Test
-    void a_changing_initial_value_is_refused_only_for_a_field_that_stored_data_lacks(@TempDir Path folder) {
-        ProtocolTable dated = ProtocolTable.of(List.of(EntityType.of(Dated.class, Dated::new)));
-        ProtocolTable.of(List.of(EntityType.of(Plain.class, Plain::new))).requireRollout(folder.resolve("plain.txt"));
+    void a_change_that_the_events_repeat_takes_effect_once() {
+        try (ClusterKit kit = open(stock -> {}, EntitySettings.defaults())) {
+            EntityRef<Queue> queue = kit.entity(Queue.class, "a");
 
-        dated.requireRollout(folder.resolve("dated.txt"));
-        assertThatThrownBy(() -> dated.requireRollout(folder.resolve("plain.txt")))
-                .hasMessageContaining("the new field created of State")
-                .hasMessageNotContaining("seen");
+            assertThat(queue.await(new Queue.Take(true))).isEqualTo("a");
+
+            assertThat(queue.await(new Queue.Get())).isEqualTo(new Queue.Jobs(List.of("b"), List.of("a")));
+        }
+    }
+
+    @Test
+    void a_change_that_the_events_do_not_repeat_fails() {
+        try (ClusterKit kit = open(stock -> {}, EntitySettings.defaults())) {
+            EntityRef<Queue> queue = kit.entity(Queue.class, "a");
+
+            assertThatThrownBy(() -> queue.await(new Queue.Take(false))).hasMessageContainingAll(REMEDY, "apply");
+
+            assertThat(queue.await(new Queue.Get()).waiting()).containsExactly("a", "b");
+        }
+    }
+
+    @Test
+    void an_unchecked_state_holds_what_the_handlers_have_left_until_it_is_loaded_again() {
+        try (ClusterKit kit = open(stock -> stock.count++, EntitySettings.defaults().withUncheckedState())) {
+            EntityRef<Store> store = kit.entity(Store.class, "a");
+
+            assertThat(change(store, Ending.REPLY)).isEqualTo(1);
+            assertThatThrownBy(() -> store.await(new Store.Refuse())).isInstanceOf(RequestRejected.class);
+            store.await(new Store.Save());
+            assertThat(change(store, Ending.REPLY)).isEqualTo(3);
+            kit.advance(UNTIL_PASSIVATED);
+
+            assertThat(store.await(new Store.Get()).count).isEqualTo(2);
+        }
+    }
+
+    private static int change(EntityRef<Store> store, Ending ending) {
+        Store.Change request = new Store.Change(ending);
+        return ending == Ending.KEYED_REPLY ? store.once("key").await(request) : store.await(request);
+    }
+
+    private static ClusterKit open(Consumer<Stock> change, EntitySettings settings) {
+        return ClusterKit.of(
+                ClusterKit.application()
+                        .entity(Store.class, () -> new Store(change), settings)
+                        .entity(Queue.class, Queue::new, settings),
+                1);
     }
 }

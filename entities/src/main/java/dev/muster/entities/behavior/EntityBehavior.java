@@ -86,7 +86,7 @@ public final class EntityBehavior {
     /** Null unless the entity stores its state with each write. */
     private @Nullable TypeProtocol durableProtocol;
 
-    /** Null if the state cannot be changed in place. */
+    /** Null if the state cannot be changed in place, or if its type leaves such changes unchecked. */
     private @Nullable StateGuard stateGuard;
 
     public EntityBehavior(String typeName, Runnable onActivate, Runnable onPassivate) {
@@ -306,6 +306,12 @@ public final class EntityBehavior {
         stateGuard = guard;
     }
 
+    /** Returns whether the state is being copied or compared with its copy. Thread safe; the result may be stale. */
+    public boolean isCopyingState() {
+        StateGuard guard = stateGuard;
+        return guard != null && guard.isCopying();
+    }
+
     public void setDurableProtocol(TypeProtocol protocol) {
         durableProtocol = protocol;
     }
@@ -315,7 +321,7 @@ public final class EntityBehavior {
         return durableProtocol == null
                 ? next
                 : durableProtocol.toRestartedState(
-                        next, stateGuard != null && stateGuard.hasChanged() ? Use.CHANGED_STATE : Use.COPIED_STATE);
+                        next, stateGuard == null || stateGuard.hasChanged() ? Use.CHANGED_STATE : Use.COPIED_STATE);
     }
 
     /** Returns the state to the entity's own code, which may change it in place. */
@@ -753,15 +759,14 @@ public final class EntityBehavior {
      */
     public @Nullable Throwable applyPendingEvents(List<Object> events) {
         List<BehaviorOutput> failures = runUserCode(() -> {
-            replacePendingState(stateAfterEvents(events));
+            Object next = stateAfterEvents(events);
+            if (stateGuard != null) {
+                stateGuard.onEventsApplied(next);
+            }
+            pendingWrite = requirePendingWrite().withNextState(next);
             return List.of();
         });
         return failures.isEmpty() ? null : ((BehaviorOutput.Fail) failures.get(0)).cause();
-    }
-
-    /** Replaces the next state with the state as it will be read back from the store. */
-    private void replacePendingState(Object next) {
-        pendingWrite = requirePendingWrite().withNextState(next);
     }
 
     /** Stops counting a pipe as pending, because a later one with the same key has replaced it. */
@@ -882,7 +887,7 @@ public final class EntityBehavior {
         Effect<?> effect = returned;
         if (stateGuard != null && !(effect instanceof Effect.Save<?, ?> || effect instanceof Effect.Forget<?, ?>)) {
             effect = stateGuard.detach(returned, sideEffects.currentRequest());
-            undoChanges();
+            state = stateGuard.undoUnsaved(state(), effect);
         }
         if (effect instanceof Effect.Reply<?> reply) {
             return List.of(BehaviorOutput.ofReply(reply.value()));

@@ -65,7 +65,8 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
         this.behavior = typeContext().createBehavior(mailbox.entityId());
         behavior.setFeatures(this);
         TypeProtocol protocol = typeContext().protocol();
-        if (protocol.hasMutableState() && protocol.process() == null) { // A process gives its steps copies.
+        // A process gives its steps copies.
+        if (protocol.hasMutableState() && protocol.process() == null && !typeContext().settings().uncheckedState()) {
             behavior.setStateGuard(new StateGuard(protocol, () -> storage.committedState(this)));
         }
         UpdateLog topicLog = behavior.topicLog();

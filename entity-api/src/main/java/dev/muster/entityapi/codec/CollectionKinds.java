@@ -42,7 +42,7 @@ record CollectionKinds(char letter, List<Run> runs) {
     }
 
     private static CollectionKinds parse(CharBuffer in, int depth) {
-        if (!isNext(in, "-seu") || depth > WireCodec.MAX_NESTING_DEPTH) {
+        if (!isNext(in, "-seuiS") || depth > WireCodec.MAX_NESTING_DEPTH) {
             return NONE;
         }
         char letter = in.get();
@@ -66,6 +66,10 @@ record CollectionKinds(char letter, List<Run> runs) {
 
     private static boolean isNext(CharBuffer in, String characters) {
         return in.hasRemaining() && characters.indexOf(in.charAt(0)) >= 0;
+    }
+
+    boolean describesContents() {
+        return runs.stream().anyMatch(run -> !run.kinds().runs().isEmpty());
     }
 
     /** Returns the kinds of each content. All are ordinary if the note describes another number of them. */

@@ -2,11 +2,11 @@ package dev.muster.entityapi.codec;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.ObjectWriter;
 import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
 import com.fasterxml.jackson.dataformat.cbor.CBORGenerator;
 import dev.muster.entityapi.schema.ReadabilityChecker;
+import java.lang.reflect.Field;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -19,6 +19,8 @@ import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -37,6 +39,7 @@ import org.jspecify.annotations.Nullable;
  * "@ranks#s=": null     sorted in natural order
  * "@days#e=": null      an EnumSet or an EnumMap
  * "@voters#u=": null    a Collection of unique elements
+ * "@prices#i=": null    unmodifiable, and with S for i also sorted. Only a state has these two letters
  * "@byTeam#-s=": null   an ordinary list, map or optional, all of whose values are sorted
  * "@mixed#-(2,s)=": null  its first two values are ordinary, and the third is sorted
  * </pre>
@@ -54,14 +57,34 @@ public final class CollectionNotes {
     private static final byte LONG_TAG = (byte) 0xDA;
     private static final int TAG_BYTES = 5;
     private static final int LETTERS_PER_TAG = 3;
-    private static final Pattern TAG = Pattern.compile("M[-seu(),.0-9]+");
+    private static final Pattern TAG = Pattern.compile("M[-seuiS(),.0-9]+");
     private static final int LETTERS_PER_KEY = 10_000;
+
+    /** The declared types that an unmodifiable collection can have. */
+    private static final Set<Class<?>> INTERFACES = Set.of(
+            Collection.class,
+            List.class,
+            Set.class,
+            SortedSet.class,
+            NavigableSet.class,
+            Map.class,
+            SortedMap.class,
+            NavigableMap.class);
+
+    /** An attribute of a writer or a reader that selects its notes. */
+    enum Scope {
+        NONE,
+        /** The receiver of a request, a reply or an event may modify its collections. It is a writer's default. */
+        MESSAGE,
+        /** Unmodifiable collections stay so, and therefore need no {@link StateMemento}. It is a reader's default. */
+        STATE
+    }
 
     private CollectionNotes() {}
 
     /** Adds the tag to the encoding of a state, if it needs one. */
     public static EncodedValue tag(EncodedValue encoded, Object state, JavaType type) {
-        String letters = state instanceof Record || !appliesTo(type) ? "" : describe(state, type);
+        String letters = state instanceof Record || !appliesTo(type, Scope.STATE) ? "" : describe(state, type, Scope.STATE);
         if (letters.isEmpty()) {
             return encoded;
         }
@@ -88,7 +111,7 @@ public final class CollectionNotes {
             }
             letters.append(tag, 1, tag.length());
         }
-        return restore(value, type, letters.toString());
+        return restore(value, type, letters.toString(), Scope.STATE);
     }
 
     /** Returns the note that ends with a key: that key itself, or the previous note with its continuation. */
@@ -97,17 +120,18 @@ public final class CollectionNotes {
         return colon < 0 ? next : previous + next.substring(colon + 1);
     }
 
-    /** Returns a writer that omits the notes. */
-    static ObjectWriter omitting(ObjectWriter writer) {
-        return writer.withAttribute(CollectionNotes.class, true);
+    /** Returns the key of the note of an unmodifiable collection that contains no other collections. */
+    static String unmodifiableNoteOf(String component) {
+        return ReadabilityChecker.initialNoteOf(component + SEPARATOR + 'i');
     }
 
     /** Returns whether a type leaves the behavior of a collection open, at any level of nesting. */
-    static boolean appliesTo(@Nullable JavaType type) {
+    static boolean appliesTo(@Nullable JavaType type, Scope scope) {
         return type != null
                 && (isOpen(type)
+                        || (scope == Scope.STATE && INTERFACES.contains(type.getRawClass()))
                         || (type.getRawClass().getPackageName().equals("java.util")
-                                && appliesTo(type.getContentType())));
+                                && appliesTo(type.getContentType(), scope)));
     }
 
     private static boolean isOpen(JavaType type) {
@@ -119,19 +143,22 @@ public final class CollectionNotes {
     }
 
     /** Returns the letters for a value, or an empty text if the decoder needs none. */
-    private static String describe(@Nullable Object value, JavaType type) {
-        String contents = appliesTo(type.getContentType()) ? describeContents(value, type) : "";
+    private static String describe(@Nullable Object value, JavaType type, Scope scope) {
+        String contents = appliesTo(type.getContentType(), scope) ? describeContents(value, type, scope) : "";
         String own = value != null && isOpen(type) ? letterOf(value, type) : "";
+        if (scope == Scope.STATE && INTERFACES.contains(type.getRawClass()) && isUnmodifiable(value)) {
+            own = own.equals("s") ? "S" : "i";
+        }
         return contents.isEmpty() ? own : (own.isEmpty() ? String.valueOf(CollectionKinds.ORDINARY) : own) + contents;
     }
 
-    private static String describeContents(@Nullable Object value, JavaType type) {
+    private static String describeContents(@Nullable Object value, JavaType type, Scope scope) {
         String common = null;
         for (Object content : contentsOf(value)) {
             if (content != null) {
-                String letters = describe(content, type.getContentType());
+                String letters = describe(content, type.getContentType(), scope);
                 if (common != null && !common.equals(letters)) {
-                    return describeEach(value, type);
+                    return describeEach(value, type, scope);
                 }
                 common = letters;
             }
@@ -139,12 +166,12 @@ public final class CollectionNotes {
         return common == null ? "" : common;
     }
 
-    private static String describeEach(@Nullable Object value, JavaType type) {
+    private static String describeEach(@Nullable Object value, JavaType type, Scope scope) {
         Collection<?> contents = value instanceof Map<?, ?> map
                 ? listEntries(map, type).stream().map(Map.Entry::getValue).toList()
                 : contentsOf(value);
         return CollectionKinds.formatRuns(contents.stream()
-                .map(content -> describe(content, type.getContentType()))
+                .map(content -> describe(content, type.getContentType(), scope))
                 .toList());
     }
 
@@ -166,6 +193,12 @@ public final class CollectionNotes {
         return entries;
     }
 
+    private static boolean isUnmodifiable(@Nullable Object value) {
+        return value != null
+                && ObjectLayout.of(value.getClass()).kind() == ObjectLayout.Kind.IMMUTABLE
+                && (value instanceof Collection<?> || value instanceof Map<?, ?>);
+    }
+
     /** The kind behind an unmodifiable wrapper does not matter, because it gets no new entries. */
     private static String letterOf(Object value, JavaType type) {
         boolean isModifiable = ObjectLayout.of(value.getClass()).kind() == ObjectLayout.Kind.CONTAINER;
@@ -182,22 +215,25 @@ public final class CollectionNotes {
     }
 
     /** Converts a decoded value, as far as this release's type allows that without losing an entry. */
-    static @Nullable Object restore(@Nullable Object value, JavaType type, String letters) {
-        return restore(value, type, CollectionKinds.parse(letters));
+    static @Nullable Object restore(@Nullable Object value, JavaType type, String letters, @Nullable Object scope) {
+        String selected = scope == Scope.MESSAGE ? letters.replace('i', CollectionKinds.ORDINARY).replace('S', 's') : letters;
+        return restore(value, type, CollectionKinds.parse(selected));
     }
 
     private static @Nullable Object restore(@Nullable Object value, JavaType type, CollectionKinds kinds) {
-        if (value == null || kinds.runs().isEmpty() || !appliesTo(type)) {
+        if (value == null || kinds.runs().isEmpty() || !appliesTo(type, Scope.STATE)) {
             return value;
         } else if (value instanceof Optional<?> optional) {
             return optional.map(content ->
                     restore(content, type.getContentType(), kinds.ofContents(1).get(0)));
-        } else if (appliesTo(type.getContentType())) {
+        } else if (appliesTo(type.getContentType(), Scope.STATE) && kinds.describesContents()) {
             restoreContents(
                     value, type, kinds.ofContents(contentsOf(value).size()).iterator());
         }
         Object converted = isOpen(type) ? createEmpty(kinds.letter(), type) : null;
-        return converted != null && BeanValues.refill(converted, value) ? converted : value;
+        Object restored = converted != null && BeanValues.refill(converted, value) ? converted : value;
+        boolean isUnmodifiable = (kinds.letter() == 'i' || kinds.letter() == 'S') && INTERFACES.contains(type.getRawClass());
+        return isUnmodifiable ? UnmodifiableCollections.of(restored) : restored;
     }
 
     @SuppressWarnings("unchecked") // The decoder creates modifiable collections, which get back their own contents.
@@ -223,7 +259,7 @@ public final class CollectionNotes {
         boolean isMap = type.isMapLikeType();
         Class element = (isMap ? type.getKeyType() : type.getContentType()).getRawClass();
         return switch (letter) {
-            case 's' -> isMap ? new TreeMap<>() : new TreeSet<>();
+            case 's', 'S' -> isMap ? new TreeMap<>() : new TreeSet<>();
             case 'e' -> !element.isEnum() ? null : isMap ? new EnumMap(element) : EnumSet.noneOf(element);
             case 'u' -> new LinkedHashSet<>();
             default -> null;
@@ -234,24 +270,44 @@ public final class CollectionNotes {
     static final class Writer extends BeanPropertyWriter {
         private static final long serialVersionUID = 1L;
 
+        private final boolean appliesToMessages;
+        private final String unmodifiableNote;
+
+        /** Null unless the owner is a record whose fields are accessible. */
+        private final transient @Nullable Field recordField;
+
         Writer(BeanPropertyWriter component) {
             super(component);
+            this.appliesToMessages = appliesTo(getType(), Scope.MESSAGE);
+            this.unmodifiableNote = unmodifiableNoteOf(getName());
+            Class<?> owner = getMember().getDeclaringClass();
+            this.recordField = Arrays.stream(owner.getDeclaredFields())
+                    .filter(field -> owner.isRecord() && field.getName().equals(getMember().getName()) && field.trySetAccessible())
+                    .findFirst()
+                    .orElse(null);
         }
 
         @Override
         public void serializeAsField(Object owner, JsonGenerator out, SerializerProvider provider) throws Exception {
-            if (out instanceof CBORGenerator && provider.getAttribute(CollectionNotes.class) == null) {
-                // The getter of a bean often hides the collection behind a wrapper.
-                Object field = BeanClass.isBean(owner.getClass())
-                        ? BeanClass.of(owner.getClass()).readField(owner, getName())
-                        : null;
-                String letters = describe(field == null ? get(owner) : field, getType());
+            Scope scope = provider.getAttribute(Scope.class) instanceof Scope selected ? selected : Scope.MESSAGE;
+            if (out instanceof CBORGenerator && (scope == Scope.STATE || (scope == Scope.MESSAGE && appliesToMessages))) {
+                // A getter often returns an unmodifiable view or copy of a collection that its class modifies.
+                Object field = readField(owner, scope);
+                String letters = field == null ? describe(get(owner), getType(), Scope.MESSAGE) : describe(field, getType(), scope);
                 for (int start = 0; start < letters.length(); start += LETTERS_PER_KEY) {
                     String part = letters.substring(start, Math.min(letters.length(), start + LETTERS_PER_KEY));
-                    out.writeNullField(ReadabilityChecker.initialNoteOf(
+                    out.writeNullField(part.equals("i") && start == 0 ? unmodifiableNote : ReadabilityChecker.initialNoteOf(
                             getName() + SEPARATOR + (start == 0 ? "" : start + ":") + part));
                 }
             }
+        }
+
+        private @Nullable Object readField(Object owner, Scope scope) throws Exception {
+            if (owner instanceof Record) {
+                return recordField == null || scope != Scope.STATE ? null : recordField.get(owner);
+            }
+            // A Kotlin class is encoded from its fields anyway.
+            return BeanClass.isBean(owner.getClass()) ? BeanClass.of(owner.getClass()).readField(owner, getName()) : get(owner);
         }
     }
 }

@@ -27,6 +27,7 @@ import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
 import com.fasterxml.jackson.databind.ser.ResolvableSerializer;
 import com.fasterxml.jackson.databind.ser.Serializers;
 import com.fasterxml.jackson.dataformat.cbor.CBORGenerator;
+import dev.muster.entityapi.codec.CollectionNotes.Scope;
 import dev.muster.sharding.UnserializableMessage;
 import java.io.IOException;
 import java.util.List;
@@ -183,6 +184,17 @@ final class ConversionModule extends SimpleModule {
         @Override
         public void serialize(Object original, JsonGenerator out, SerializerProvider provider) throws IOException {
             Object value = convert(converter, original, out);
+            if (converter instanceof DeclaredConverter<?, ?> && provider.getAttribute(Scope.class) == Scope.STATE) {
+                // The original may modify a collection of which the converted value has an unmodifiable copy.
+                provider.setAttribute(Scope.class, Scope.MESSAGE);
+                serializeConverted(value, out, provider);
+                provider.setAttribute(Scope.class, Scope.STATE);
+            } else {
+                serializeConverted(value, out, provider);
+            }
+        }
+
+        private void serializeConverted(Object value, JsonGenerator out, SerializerProvider provider) throws IOException {
             if (converter instanceof JsonNodeConverter && !(out instanceof CBORGenerator)) {
                 out.writeRawValue((String) value);
             } else if (WireNames.isSealedHierarchy(supportedType.getRawClass())) {

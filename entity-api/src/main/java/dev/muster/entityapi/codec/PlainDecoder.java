@@ -75,7 +75,7 @@ final class PlainDecoder {
     }
 
     @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
-    private record Property(byte[] key, Reader value, byte @Nullable [] expendableNote) {}
+    private record Property(byte[] key, Reader value, byte @Nullable [] unmodifiableNote, byte @Nullable [] expendableNote) {}
 
     PlainDecoder(JavaType type) {
         this.root = of(type);
@@ -246,9 +246,11 @@ final class PlainDecoder {
             String name = WireNames.nameOf(component);
             boolean isExpendable =
                     WireNames.expendableComponentsOf(type.getRawClass()).contains(name);
+            JavaType declared = component.resolveType(type);
             properties.add(new Property(
                     encodeKey(name),
-                    of(component.resolveType(type)),
+                    of(declared),
+                    declared.isCollectionLikeType() || declared.isMapLikeType() ? encodeKey(CollectionNotes.unmodifiableNoteOf(name)) : null,
                     isExpendable ? encodeKey(ReadabilityChecker.initialNoteOf(name)) : null));
         }
         if (properties.stream().anyMatch(property -> property.value() == UNSUPPORTED)) {
@@ -262,13 +264,12 @@ final class PlainDecoder {
         @Nullable Object[] arguments = new Object[properties.size()];
         for (int index = 0; index < arguments.length; index++) {
             Property property = properties.get(index);
-            byte[] note = property.expendableNote();
-            if (note != null && in.trySkip(note)) {
-                in.skip(CborCursor.NULL);
-            }
+            boolean isUnmodifiable = trySkipNote(property.unmodifiableNote(), in);
+            trySkipNote(property.expendableNote(), in);
             require(in.trySkip(property.key()));
             in.trySkip(PRESENCE_MARK);
-            arguments[index] = property.value().read(in, depth);
+            Object value = property.value().read(in, depth);
+            arguments[index] = isUnmodifiable ? UnmodifiableCollections.of(value) : value;
         }
         in.skip(CborCursor.END_MAP);
         try {
@@ -276,6 +277,14 @@ final class PlainDecoder {
         } catch (ReflectiveOperationException failure) {
             throw new Unusual();
         }
+    }
+
+    private static boolean trySkipNote(byte @Nullable [] key, CborCursor in) {
+        boolean isNext = key != null && in.trySkip(key);
+        if (isNext) {
+            in.skip(CborCursor.NULL);
+        }
+        return isNext;
     }
 
     private static byte[] encodeKey(String name) {

@@ -76,6 +76,8 @@ final class PlainValues {
                     HashMap.class,
                     LinkedHashMap.class,
                     EnumMap.class,
+                    UnmodifiableCollections.UnmodifiableHashSet.class,
+                    UnmodifiableCollections.UnmodifiableHashMap.class,
                     Set.of().getClass(),
                     Set.of(0).getClass(),
                     Map.of().getClass(),

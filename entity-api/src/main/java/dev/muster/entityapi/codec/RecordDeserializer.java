@@ -177,7 +177,8 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
                         arguments[index] = CollectionNotes.restore(
                                 arguments[index],
                                 components.get(index).resolveType(type),
-                                collectionNote.substring(separator + 1));
+                                collectionNote.substring(separator + 1),
+context.getAttribute(CollectionNotes.Scope.class));
                     }
                 }
             }

@@ -29,6 +29,11 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings(
         "ReferenceEquality") // Each object is copied by itself, so a reference is unchanged if it is identical.
 public final class StateMemento {
+    /** An immutable collection is remembered if it takes at least this many steps to walk. */
+    private static final int MIN_REMEMBERED_STEPS = 32;
+
+    private final KnownImmutables immutables;
+
     /** Those of the stored fields come first, and then those that only transient fields lead to. */
     private List<Part> parts = List.of();
 
@@ -36,6 +41,10 @@ public final class StateMemento {
     private List<Object> withTransients = List.of();
 
     private @Nullable Set<Object> visited;
+    private long steps;
+
+    /** Counts the steps that have met an object that is or may lead to a mutable one. */
+    private long mutableSteps;
 
     /** An element must be restored before a collection hashes or sorts it, and both before a conversion is compared. */
     private enum Stage {
@@ -55,11 +64,16 @@ public final class StateMemento {
         void restore() throws IllegalAccessException;
     }
 
-    private StateMemento() {}
+    private StateMemento(KnownImmutables immutables) {
+        this.immutables = immutables;
+    }
 
-    /** Copies a state. That takes time for each mutable object in it, and for each element that may hold one. */
-    public static StateMemento of(Object state) {
-        StateMemento memento = new StateMemento();
+    /**
+     * Copies a state. That takes time for each mutable object in it. An unmodifiable collection whose elements may hold
+     * one is walked until it is among the {@code immutables}.
+     */
+    public static StateMemento of(Object state, KnownImmutables immutables) {
+        StateMemento memento = new StateMemento(immutables);
         memento.visit(state, null, 0);
         memento.storedPartCount = memento.parts.size();
         for (int index = 0; index < memento.withTransients.size(); index++) {
@@ -104,39 +118,23 @@ public final class StateMemento {
         return isComplete;
     }
 
-    @SuppressWarnings("unchecked") // A collection gets back only its own elements.
     private void visit(@Nullable Object value, @Nullable Link via, int depth) {
+        steps++;
         if (value == null || depth > 2 * WireCodec.MAX_NESTING_DEPTH) { // The encoder refuses such a depth.
             return;
         }
         ObjectLayout layout = ObjectLayout.of(value.getClass());
         boolean isContainer = layout.kind() == Kind.CONTAINER;
-        boolean visitsElements = via == null || via.hasMutableElements();
         if ((via != null && via.isTransient() && isSharedWithThreads(value))
                 || (mayCloseCycle(value, layout) && !isFirstVisit(value))) {
-            return;
-        }
-        if (value instanceof Optional<?> optional) {
+            mutableSteps++;
+        } else if (value instanceof Optional<?> optional) {
             visit(optional.orElse(null), via, depth + 1);
-        } else if (value instanceof Collection<?> elements) {
-            if (isContainer || visitsElements) {
-                Object[] copy = elements.toArray();
-                if (isContainer) {
-                    add(new Elements((Collection<Object>) elements, copy));
-                }
-                visitAll(copy, via, depth);
-            }
-        } else if (value instanceof Map<?, ?> map) {
-            if (isContainer || visitsElements) {
-                Entries copy = new Entries(
-                        (Map<Object, Object>) map,
-                        map.keySet().toArray(),
-                        map.values().toArray());
-                if (isContainer) {
-                    add(copy);
-                }
-                visitAll(copy.keys(), via, depth);
-                visitAll(copy.values(), via, depth);
+        } else if (value instanceof Collection<?> || value instanceof Map<?, ?>) {
+            if (isContainer) {
+                visitContainer(value, via, depth);
+            } else if (via == null || via.hasMutableElements()) {
+                visitUnmodifiable(value, via, depth);
             }
         } else if (value instanceof Object[] array) {
             visit(Arrays.asList(array), via, depth);
@@ -144,6 +142,40 @@ public final class StateMemento {
             add(Primitives.of(value));
         } else {
             visitObject(value, layout, depth);
+        }
+    }
+
+    @SuppressWarnings("unchecked") // A collection gets back only its own elements.
+    private void visitContainer(Object container, @Nullable Link via, int depth) {
+        if (container instanceof Map<?, ?> map) {
+            Entries copy = new Entries((Map<Object, Object>) map, map.keySet().toArray(), map.values().toArray());
+            add(copy);
+            visitAll(copy.keys(), via, depth);
+            visitAll(copy.values(), via, depth);
+        } else {
+            Collection<Object> elements = (Collection<Object>) container;
+            Object[] copy = elements.toArray();
+            add(new Elements(elements, copy));
+            visitAll(copy, via, depth);
+        }
+    }
+
+    private void visitUnmodifiable(Object collection, @Nullable Link via, int depth) {
+        if (immutables.contains(collection)) {
+            return;
+        }
+        long stepsBefore = steps;
+        long mutableStepsBefore = mutableSteps;
+        if (collection instanceof Map<?, ?> map) {
+            map.forEach((key, value) -> {
+                visit(key, via, depth + 1);
+                visit(value, via, depth + 1);
+            });
+        } else {
+            ((Collection<?>) collection).forEach(element -> visit(element, via, depth + 1));
+        }
+        if (mutableSteps == mutableStepsBefore && steps - stepsBefore >= MIN_REMEMBERED_STEPS) {
+            immutables.add(collection);
         }
     }
 
@@ -169,6 +201,7 @@ public final class StateMemento {
         if (hasTransients) {
             withTransients = withTransients.isEmpty() ? new ArrayList<>() : withTransients;
             withTransients.add(value);
+            mutableSteps++;
         }
     }
 
@@ -214,6 +247,7 @@ public final class StateMemento {
     private void add(Part part) {
         parts = parts.isEmpty() ? new ArrayList<>(2) : parts;
         parts.add(part);
+        mutableSteps++;
     }
 
     /** Whether equal scalars are one object depends on whether they were decoded. Equal URIs can differ in case. */

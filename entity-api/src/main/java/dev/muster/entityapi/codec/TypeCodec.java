@@ -12,6 +12,7 @@ import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.ObjectWriter;
 import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 import dev.muster.entityapi.classfile.RecordCode;
+import dev.muster.entityapi.codec.CollectionNotes.Scope;
 import dev.muster.entityapi.codec.ReadBackComparison.Difference;
 import dev.muster.entityapi.codec.RecordDeserializer.Mode;
 import dev.muster.entityapi.schema.UnreadComponent;
@@ -51,6 +52,7 @@ public final class TypeCodec {
 
     private final JavaType type;
     private final String description;
+    private final boolean isState;
     private volatile @Nullable ObjectWriter writer;
     private volatile @Nullable ObjectReader reader;
     private final Map<Mode, ObjectReader> readersByMode = new ConcurrentHashMap<>();
@@ -65,8 +67,13 @@ public final class TypeCodec {
 
     /** Creates a codec; {@code description} identifies its values in error messages. */
     TypeCodec(JavaType type, String description) {
+        this(type, description, false);
+    }
+
+    private TypeCodec(JavaType type, String description, boolean isState) {
         this.type = type;
         this.description = description;
+        this.isState = isState;
     }
 
     /** Creates a codec for a type that {@link WireCodec#versionedTypeName} accepts. */
@@ -77,6 +84,11 @@ public final class TypeCodec {
     /** Creates a codec for a generic type; {@code description} identifies its values in error messages. */
     public static TypeCodec of(JavaType type, String description) {
         return new TypeCodec(type, description);
+    }
+
+    /** Creates a codec for the state of an entity, whose unmodifiable collections are decoded as such. */
+    public static TypeCodec ofState(JavaType type, String description) {
+        return new TypeCodec(type, description, true);
     }
 
     /**
@@ -452,7 +464,7 @@ public final class TypeCodec {
 
     /** Returns whether two values are encoded alike, whatever the classes of their collections. */
     public boolean haveSameEncoding(Object first, Object second) {
-        ObjectWriter plain = CollectionNotes.omitting(writer());
+        ObjectWriter plain = writer().withAttribute(Scope.class, Scope.NONE);
         return encode(plain, first, Integer.MAX_VALUE).equals(encode(plain, second, Integer.MAX_VALUE));
     }
 
@@ -542,6 +554,10 @@ public final class TypeCodec {
         try {
             return CollectionNotes.restoreTagged(objectReader.readValue(encoded.bytes()), type, encoded.bytes());
         } catch (IOException failure) {
+            if (failure.getCause() instanceof UnsupportedOperationException && objectReader.getAttributes().getAttribute(Scope.class) == null) {
+                // A constructor or a setter may change its argument before it makes an unmodifiable copy.
+                return decode(objectReader.withAttribute(Scope.class, Scope.MESSAGE), encoded);
+            }
             throw new UnserializableMessage(description + " cannot be decoded: " + messageOf(failure), failure);
         }
     }
@@ -578,6 +594,7 @@ public final class TypeCodec {
         ObjectWriter cached = writer;
         if (cached == null) {
             cached = Mappers.of(type).wire().writerFor(GenericRoot.declaredType(type));
+            cached = isState ? cached.withAttribute(Scope.class, Scope.STATE) : cached;
             writer = cached;
         }
         return cached;

@@ -22,6 +22,7 @@ import dev.muster.entityapi.codec.SchemaDescriber;
 import dev.muster.entityapi.codec.StateStructure;
 import dev.muster.entityapi.codec.StateStructure.Use;
 import dev.muster.entityapi.codec.TypeCodec;
+import dev.muster.entityapi.codec.TypeCodec;
 import dev.muster.entityapi.codec.WireCodec;
 import dev.muster.entityapi.codec.WireNames;
 import dev.muster.entityapi.protocol.RequestTypes.RequestType;
@@ -763,7 +764,8 @@ public final class TypeProtocol {
     }
 
     private void addState(JavaType type, SchemaDescriber describer) {
-        states.addCurrent(name, type);
+        // The steps of a process get copies, which they may modify.
+        states.addCurrent(name, type, process == null ? TypeCodec::ofState : TypeCodec::of);
         hasMutableState = !SchemaDescriber.isDeeplyImmutable(type);
         numberedLines.add(withVersion(name + " state", type) + " " + describer.describe(type, "the state of " + name));
         hasOptionalInState = NullOptionals.canOccurIn(type);
@@ -796,7 +798,7 @@ public final class TypeProtocol {
                         + " must be a record without type parameters" + SchemaDescriber.recordHint(event));
             }
             JavaType type = WireCodec.typeFactory().constructType(event);
-            events.addCurrent(WireNames.nameOf(event), type);
+            events.addCurrent(WireNames.nameOf(event), type, TypeCodec::of);
             numberedLines.add(withVersion(name + " event " + WireNames.nameOf(event), type)
                     + describer.describeComponents(EventEnvelope.storedTypeOf(type), WireNames.displayName(event)));
             if (!SchemaDescriber.isDeeplyImmutable(type)) {

@@ -34,7 +34,7 @@ final class VersionedCodec {
     private final Map<String, Integer> currentVersions = new LinkedHashMap<>();
 
     /**
-     * One version of an event or state. The two codecs differ only in their error messages: the encoder reports the
+     * One version of an event or state. The two codecs differ in their error messages: the encoder reports the
      * class, and the decoder reports the stored name.
      */
     private record Version(JavaType type, TypeCodec encoder, TypeCodec decoder, Function<Object, Object> upcast) {
@@ -54,10 +54,10 @@ final class VersionedCodec {
         this.kind = kind;
     }
 
-    void addCurrent(String baseName, JavaType type) {
+    void addCurrent(String baseName, JavaType type, BiFunction<JavaType, String, TypeCodec> encoder) {
         String description =
                 isForEvents() ? WireNames.displayName(type.getRawClass()) : "the state of " + entityTypeName;
-        add(baseName, type, description, UnaryOperator.identity());
+        add(baseName, type, stored -> encoder.apply(stored, description), UnaryOperator.identity());
         currentVersions.put(baseName, WireNames.versionOf(type.getRawClass()));
     }
 
@@ -65,7 +65,7 @@ final class VersionedCodec {
     void addLegacy(String baseName, JavaType type, Function<Object, Object> upcast) {
         String description = "the earlier " + kind + " "
                 + WireNames.versionedName(baseName, WireNames.versionOf(type.getRawClass()));
-        add(baseName, type, description, upcast);
+        add(baseName, type, stored -> TypeCodec.of(stored, description), upcast);
     }
 
     /** Verifies that every version below the current one can be decoded, because it may still be stored. */
@@ -229,11 +229,11 @@ final class VersionedCodec {
         return kind.equals("event");
     }
 
-    private void add(String baseName, JavaType type, String description, Function<Object, Object> upcast) {
+    private void add(String baseName, JavaType type, Function<JavaType, TypeCodec> encoder, Function<Object, Object> upcast) {
         JavaType stored = isForEvents() ? EventEnvelope.storedTypeOf(type) : type;
         String name = WireNames.versionedName(baseName, WireNames.versionOf(type.getRawClass()));
         Version registered =
-                new Version(type, TypeCodec.of(stored, description), TypeCodec.of(stored, describe(name)), upcast);
+                new Version(type, encoder.apply(stored), TypeCodec.of(stored, describe(name)), upcast);
         Version other = byName.putIfAbsent(name, registered);
         if (other != null && other.type().equals(type)) {
             throw new IllegalArgumentException(entityTypeName + " has an upcast for " + name + ", which is still its "

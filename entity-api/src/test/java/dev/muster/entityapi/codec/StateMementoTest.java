@@ -31,7 +31,7 @@ class StateMementoTest {
     @Test
     void restores_the_same_objects_with_their_comparators_and_indexes() {
         board.best.put(5L, "ann");
-        StateMemento memento = StateMemento.of(List.of(board));
+        StateMemento memento = StateMemento.of(List.of(board), new KnownImmutables());
         assertThat(memento.hasChanged()).isFalse();
         board.total = 7;
         board.best.put(7L, "bob");
@@ -53,7 +53,7 @@ class StateMementoTest {
     @Test
     void restores_a_large_array() {
         board.grid = new int[1][50_000];
-        StateMemento memento = StateMemento.of(board);
+        StateMemento memento = StateMemento.of(board, new KnownImmutables());
         board.grid[0][49_999] = 7;
 
         memento.restore();
@@ -63,7 +63,7 @@ class StateMementoTest {
 
     @Test
     void leaves_a_transient_cache_to_the_threads_that_share_it() {
-        StateMemento memento = StateMemento.of(board);
+        StateMemento memento = StateMemento.of(board, new KnownImmutables());
         board.sharedCache.put("rate", "1.1");
 
         memento.restore();
@@ -73,7 +73,7 @@ class StateMementoTest {
 
     @Test
     void keeps_transient_data_if_nothing_else_has_changed() {
-        StateMemento memento = StateMemento.of(board);
+        StateMemento memento = StateMemento.of(board, new KnownImmutables());
         board.index.add("bob");
 
         memento.restore();
@@ -87,7 +87,7 @@ class StateMementoTest {
         other.total = 1;
         Set<Board> ranking = new TreeSet<>(Comparator.comparingLong(each -> each.total));
         ranking.addAll(List.of(board, other));
-        StateMemento memento = StateMemento.of(List.of(board, other, ranking));
+        StateMemento memento = StateMemento.of(List.of(board, other, ranking), new KnownImmutables());
         ranking.remove(board);
         board.total = 1;
 

@@ -1,0 +1,91 @@
+package dev.muster.entityapi.codec;
+
+import java.util.AbstractMap;
+import java.util.AbstractSet;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes decoded collections unmodifiable. {@code Map.copyOf} and {@code Set.copyOf} would lose their order and refuse
+ * nulls. The wrappers of {@link Collections} may hide anything, so each later write would have to look inside them.
+ */
+final class UnmodifiableCollections {
+    private UnmodifiableCollections() {}
+
+    /** Takes over a collection or a map that the decoder has created. Returns any other value itself. */
+    static @Nullable Object of(@Nullable Object decoded) {
+        if (decoded instanceof List<?> list) {
+            return list.stream().toList();
+        } else if (decoded instanceof NavigableSet<?> set) {
+            return Collections.unmodifiableNavigableSet(set);
+        } else if (decoded instanceof NavigableMap<?, ?> map) {
+            return Collections.unmodifiableNavigableMap(map);
+        } else if (decoded instanceof Set<?> set) {
+            return new UnmodifiableHashSet<>(set);
+        }
+        return decoded instanceof Map<?, ?> map ? new UnmodifiableHashMap<>(map) : decoded;
+    }
+
+    static final class UnmodifiableHashSet<E> extends AbstractSet<E> {
+        private final Set<E> elements;
+
+        private UnmodifiableHashSet(Set<E> elements) {
+            this.elements = Collections.unmodifiableSet(elements);
+        }
+
+        @Override
+        public Iterator<E> iterator() {
+            return elements.iterator();
+        }
+
+        @Override
+        public boolean contains(@Nullable Object element) {
+            return elements.contains(element);
+        }
+
+        @Override
+        public int size() {
+            return elements.size();
+        }
+    }
+
+    static final class UnmodifiableHashMap<K, V> extends AbstractMap<K, V> {
+        private final Map<K, V> entries;
+
+        private UnmodifiableHashMap(Map<K, V> entries) {
+            this.entries = Collections.unmodifiableMap(entries);
+        }
+
+        @Override
+        public Set<Map.Entry<K, V>> entrySet() {
+            return entries.entrySet();
+        }
+
+        @Override
+        public Set<K> keySet() {
+            return entries.keySet();
+        }
+
+        @Override
+        public Collection<V> values() {
+            return entries.values();
+        }
+
+        @Override
+        public @Nullable V get(@Nullable Object key) {
+            return entries.get(key);
+        }
+
+        @Override
+        public boolean containsKey(@Nullable Object key) {
+            return entries.containsKey(key);
+        }
+    }
+}
