@@ -10,6 +10,7 @@ import dev.muster.entities.delivery.WakeupSchedule;
 import dev.muster.entities.entity.EntityInput.Refusal;
 import dev.muster.entities.entity.MailboxFeature.Need;
 import dev.muster.entities.foundation.memory.EntityMemory;
+import dev.muster.entities.foundation.memory.WriteThrottle;
 import dev.muster.entities.foundation.observation.TraceContext;
 import dev.muster.entities.foundation.request.Admission;
 import dev.muster.entities.foundation.request.EntityName;
@@ -272,18 +273,28 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
 
     /** An entity that is writing is never paused, because it frees the memory that the others wait for. */
     @Override
-    boolean tryPause() {
+    boolean mustPauseBefore(QueuedInput next) {
         EntityMemory.Account memory = entities().memory();
         if (memory == null
+                || !entities().isThrottled()
+                || !memory.writes().isExceeded()
                 || isWriting()
                 || writeBytes() > 0
-                || !entities().isThrottled()
-                || shard().isStopped()
-                || !memory.writes().isExceeded()) {
+                || shard().isStopped()) {
             return false;
         }
-        memory.writes().pause(() -> entities().executor().execute(this));
-        return true;
+        WriteThrottle writes = memory.writes();
+        Predicate<QueuedInput> mayWrite = input -> writes.mayWrite(InputCause.of(input));
+        InputQueue queue = queueIfPresent();
+        // The message that ends a start also runs the inputs that have waited for it.
+        return (mayWrite.test(next) || (queue != null && queue.anyMatch(mayWrite))) && !writes.tryPass();
+    }
+
+    @Override
+    void pause() {
+        Objects.requireNonNull(entities().memory())
+                .writes()
+                .pause(() -> entities().executor().execute(this));
     }
 
     /** An entity that replaces a failed instance needs no more room than it has had. */

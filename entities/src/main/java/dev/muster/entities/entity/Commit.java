@@ -7,6 +7,7 @@ import dev.muster.entities.behavior.EntityBehavior;
 import dev.muster.entities.delivery.ReplyRetention;
 import dev.muster.entities.delivery.WakeupSchedule;
 import dev.muster.entities.entity.MailboxFeature.Need;
+import dev.muster.entities.foundation.memory.EntityMemory;
 import dev.muster.entities.foundation.observation.EntityStep.Result;
 import dev.muster.entities.foundation.request.OutboxMessageKey;
 import dev.muster.entities.foundation.request.RequestDelivery;
@@ -219,6 +220,10 @@ final class Commit {
         }
         writes.add(write);
         bytes += write.bytes();
+        EntityMemory.Account memory = mailbox.entities().memory();
+        if (memory != null) {
+            memory.writes().onWriteCaused(InputCause.of(turn), bytes);
+        }
         journalEntries += write.journalEntries().size();
         DeliveryTracker tracker = instance.trackerIfPresent();
         if (tracker != null) {

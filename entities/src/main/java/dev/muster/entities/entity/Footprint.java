@@ -29,13 +29,15 @@ final class Footprint {
     static final class Waiter implements EntityMemory.Loader {
         private final EntityMailbox mailbox;
         private final @Nullable Object trigger;
-        private final EntityMemory.Load load = new EntityMemory.Load(this);
+        private final EntityMemory.Load load;
         private boolean isWaiting;
         private volatile boolean hasSeenFullNode;
 
         private Waiter(EntityMailbox mailbox, @Nullable Object trigger) {
             this.mailbox = mailbox;
             this.trigger = trigger;
+            this.load = new EntityMemory.Load(
+                    this, trigger instanceof QueuedInput input ? InputCause.of(input) : InputCause.CONTROL);
         }
 
         @Nullable

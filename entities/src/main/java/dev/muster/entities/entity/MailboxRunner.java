@@ -36,10 +36,11 @@ abstract class MailboxRunner extends Mailbox implements Runnable, Evictable, Ent
 
     abstract void onMailboxClosed();
 
-    /** Returns true if the runner has to wait, and will be passed to its executor again. */
-    boolean tryPause() {
-        return false;
-    }
+    /** Returns whether the runner has to {@link #pause} before it receives a message. */
+    abstract boolean mustPauseBefore(QueuedInput next);
+
+    /** Passes the runner to its executor again later, which may be before this method has returned. */
+    abstract void pause();
 
     /** Enqueues a message that is not a request. Returns false if the mailbox is closed. Thread safe. */
     public final boolean tell(Object message) {
@@ -56,9 +57,6 @@ abstract class MailboxRunner extends Mailbox implements Runnable, Evictable, Ent
 
     @Override
     public final void run() {
-        if (tryPause()) {
-            return;
-        }
         Map<String, String> earlierMdc = MdcSnapshots.take(); // Constructors and apply run outside any turn.
         EntityMdc mdc = EntityMdc.enter(this);
         try {
@@ -72,6 +70,11 @@ abstract class MailboxRunner extends Mailbox implements Runnable, Evictable, Ent
     private void processMessages() {
         QueuedInput next = takeMessages();
         for (int handled = 0; next != null && handled < MAX_MESSAGES_PER_RUN; handled++) {
+            if (mustPauseBefore(next)) {
+                remaining = QueuedInput.concat(next, remaining);
+                pause();
+                return;
+            }
             QueuedInput later = next.takeNext();
             receive(next);
             next = later == null ? takeMessages() : later;

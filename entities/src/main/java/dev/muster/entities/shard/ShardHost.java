@@ -7,6 +7,7 @@ import dev.muster.entities.entity.MeteredMailbox;
 import dev.muster.entities.entity.ShardContext;
 import dev.muster.entities.entity.SiblingWaitFinder;
 import dev.muster.entities.entity.SiblingWaits;
+import dev.muster.entities.foundation.memory.EntityMemory;
 import dev.muster.entities.foundation.memory.MemoryBudget;
 import dev.muster.entities.foundation.memory.MemoryUse;
 import dev.muster.entities.foundation.request.Admission;
@@ -194,7 +195,7 @@ public final class ShardHost {
     private Admission admitActivation(RequestDelivery delivery) {
         MemoryBudget budget = entities.budget();
         if (budget.usedBytes(MemoryUse.ACTIVATIONS) >= MIN_PENDING_ACTIVATIONS * MeteredMailbox.ACTIVATION_BYTES
-                && !budget.hasRoom(MemoryUse.ACTIVATIONS, MeteredMailbox.ACTIVATION_BYTES, 0)) {
+                && MeteredMailbox.ACTIVATION_BYTES > budget.room(MemoryUse.ACTIVATIONS) + roomBesideFullTypes()) {
             return Admission.ACTIVATIONS_FULL;
         }
         int bytes = delivery.estimatedBytes();
@@ -202,6 +203,12 @@ public final class ShardHost {
             return Admission.QUEUES_FULL;
         }
         return entities.isMemoryFull() ? Admission.MEMORY_FULL : Admission.ACCEPTED;
+    }
+
+    /** The tells to a full type can wait for long, so other types may exceed the budget by an eighth of what those hold. */
+    private long roomBesideFullTypes() {
+        EntityMemory.Account memory = entities.memory();
+        return memory == null ? 0 : (long) memory.waitingCountOfOthers() * MeteredMailbox.ACTIVATION_BYTES / 8;
     }
 
     /**

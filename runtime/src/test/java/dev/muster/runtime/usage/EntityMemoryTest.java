@@ -5,17 +5,23 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
 import dev.muster.entities.foundation.memory.EntityMemory;
+import dev.muster.entities.foundation.memory.WriteThrottle;
+import dev.muster.entities.shard.OverdueWork;
+import dev.muster.entities.shard.ShardHost;
 import dev.muster.runtime.Node;
+import dev.muster.runtime.coordination.Lock;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.Workflow;
 import dev.muster.sharding.bridge.MemoryUsage;
 import dev.muster.sharding.bridge.WorkProfile;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -120,13 +126,21 @@ class EntityMemoryTest {
         }
     }
 
+    public static final class Publication extends Workflow<Publication, Text> {
+        Publication() {
+            step("fill", document -> ask(Document.class, document.value(), new Fill()));
+        }
+    }
+
     @BeforeEach
     void start(@TempDir Path data) {
         node = Node.named("memory")
                 .data(data)
                 .shards(4)
+                .coordination()
                 .entity(Document.class, Document::new)
                 .entity(Cache.class, () -> new Cache(sharedCache))
+                .entity(Publication.class, Publication::new)
                 .start();
         EntityMemory.of(node.system()).assumeHeap(HEAP_BYTES);
     }
@@ -213,6 +227,58 @@ class EntityMemoryTest {
     }
 
     @Test
+    void other_types_are_served_beside_one_that_is_refused() {
+        assertThatExceptionOfType(Overloaded.class)
+                .isThrownBy(() -> IntStream.range(0, 100).forEach(number -> load("c" + number)));
+
+        IntStream.range(0, 100)
+                .forEach(number -> node.entity(Document.class, "d" + number).await(new Fill()));
+
+        assertThat(askAll("d", 100, new Length())).containsOnly(SIZE);
+        assertThatExceptionOfType(Overloaded.class).isThrownBy(() -> load("c99"));
+    }
+
+    @Test
+    void locks_and_workflows_work_beside_a_type_that_is_refused() {
+        assertThatExceptionOfType(Overloaded.class)
+                .isThrownBy(() -> IntStream.range(0, 100).forEach(number -> load("c" + number)));
+
+        try (Lock unused = node.locks().acquire("press", PATIENCE)) {
+            node.entity(Publication.class, "first").await(Publication.run(new Text("d0")));
+        }
+
+        assertThat(askAll("d", 1, new Length())).containsExactly(SIZE);
+    }
+
+    @Test
+    void reads_are_served_while_the_writes_of_other_entities_wait() {
+        askAll("first", 1, new Fill());
+        WriteThrottle writes = OverdueWork.of(node.system()).shards().stream()
+                .map(ShardHost::entities)
+                .filter(entities -> entities.typeContext().typeName().equals("Document"))
+                .map(entities -> Objects.requireNonNull(entities.memory()).writes())
+                .findFirst()
+                .orElseThrow();
+        writes.onWriteChanged(0, HEAP_BYTES);
+        try {
+            List<CompletableFuture<Void>> fills = sendAll("written", 500, new Fill());
+
+            assertThat(askAll("read", 1000, new Length())).containsOnly(0);
+
+            assertThat(fills).anyMatch(fill -> !fill.isDone());
+        } finally {
+            writes.onWriteChanged(HEAP_BYTES, 0);
+        }
+    }
+
+    @Test
+    void a_read_does_not_overtake_a_waiting_write_to_its_own_entity() {
+        sendAll("d", 500, new Fill()).forEach(fill -> assertThat(fill).isNotCompletedExceptionally());
+
+        assertThat(askAll("d", 500, new Length())).containsOnly(SIZE);
+    }
+
+    @Test
     void a_stop_handles_the_tells_that_wait_for_memory_without_starting_all_at_once() {
         IntStream.range(0, 500)
                 .forEach(number -> node.entity(Document.class, "d" + number).tell(new Fill()));
@@ -256,11 +322,16 @@ class EntityMemoryTest {
     }
 
     private <R> List<R> askAll(String prefix, int count, Request<Document, R> request) {
-        List<CompletableFuture<R>> replies = IntStream.range(0, count)
+        return sendAll(prefix, count, request).stream()
+                .map(CompletableFuture::join)
+                .toList();
+    }
+
+    private <R> List<CompletableFuture<R>> sendAll(String prefix, int count, Request<Document, R> request) {
+        return IntStream.range(0, count)
                 .mapToObj(number -> node.entity(Document.class, prefix + number)
                         .ask(request, PATIENCE)
                         .toCompletableFuture())
                 .toList();
-        return replies.stream().map(CompletableFuture::join).toList();
     }
 }

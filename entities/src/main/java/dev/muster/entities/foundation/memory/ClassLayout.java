@@ -1,6 +1,7 @@
 package dev.muster.entities.foundation.memory;
 
 import dev.muster.sharding.Entity;
+import java.lang.management.ManagementFactory;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
@@ -13,8 +14,8 @@ import java.util.stream.Stream;
  * @param extendsJdk whether the class inherits fields from the JDK or belongs to it, so that only methods reach its data
  */
 record ClassLayout(int bytes, List<Field> references, boolean extendsJdk) {
-    /** The JVM compresses references by default in a heap of less than 32 GiB. */
-    static final int REFERENCE_BYTES = Runtime.getRuntime().maxMemory() < 32L << 30 ? 4 : 8;
+    /** The JVM compresses references by default in a heap of less than 32 GiB, except with ZGC. */
+    static final int REFERENCE_BYTES = Runtime.getRuntime().maxMemory() < 32L << 30 && !usesZgc() ? 4 : 8;
 
     private static final int HEADER_BYTES = 12;
 
@@ -28,6 +29,11 @@ record ClassLayout(int bytes, List<Field> references, boolean extendsJdk) {
             }
         }
     };
+
+    private static boolean usesZgc() {
+        return ManagementFactory.getGarbageCollectorMXBeans().stream()
+                .anyMatch(collector -> collector.getName().startsWith("ZGC"));
+    }
 
     static ClassLayout of(Class<?> type) {
         return LAYOUTS.get(type);

@@ -3,20 +3,18 @@ package dev.muster.entities.foundation.memory;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.threads.PerSystemExtensionId;
-import java.lang.management.ManagementFactory;
-import java.lang.management.MemoryPoolMXBean;
-import java.lang.management.MemoryType;
-import java.lang.management.MemoryUsage;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
@@ -27,10 +25,14 @@ import org.slf4j.Logger;
  * Bounds the heap that the entities of one node hold, by the estimates of {@link HeapWalk}. There are three rules:
  *
  * <ul>
- *   <li>Beyond the {@link EntityLimit}, entities are evicted, starting with the type that holds the most.
+ *   <li>Beyond the {@link EntityLimit}, entities are evicted, starting with the type that holds the most. So are those
+ *       of a type that exceeds its {@link GrowthLimit}, which protects the heap from estimates that are too low.
  *   <li>An entity waits before it loads its data, for as long as the expected result would not fit.
- *   <li>The node <em>is full</em> if entities that cannot be evicted leave no room. It then refuses to start others.
+ *   <li>A type <em>is full</em> if entities that cannot be evicted leave no room. Its other entities are then refused.
  * </ul>
+ *
+ * <p>Any type may use all the room. Once it is used up, each type that is in use still has a small share on top of it, so
+ * only the types that hold the memory wait or are refused.
  *
  * <p>Thread safe.
  */
@@ -48,14 +50,21 @@ public final class EntityMemory implements Extension {
     /** These start even without room, so that reminders make progress, and no entity awaits another forever. On a full node, only those that can be evicted again do. */
     private static final int FORCED_LOADS_PER_TICK = 2;
 
+    /** So few entities of a type fit in an eighth of the heap even if each has a mebibyte that no estimate shows. */
+    private static final int FEW_ENTITIES_HEAP_DIVISOR = 8 << 20;
+
+    /** A heap that a collection has left fuller than this is about to be exhausted. */
+    private static final double EXHAUSTED_OCCUPANCY = 0.92;
+
+    private static final int SHARES_HEAP_DIVISOR = 12;
     private static final int LOADING_HEAP_DIVISOR = 20;
     private static final int WRITING_HEAP_DIVISOR = 32;
     private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final List<Account> accounts = new CopyOnWriteArrayList<>();
-    private final List<MemoryPoolMXBean> oldGeneration = ManagementFactory.getMemoryPoolMXBeans().stream()
-            .filter(pool -> pool.getType() == MemoryType.HEAP && pool.isUsageThresholdSupported())
-            .toList();
+    private final Heap heap;
+    private final long fewEntities;
+    private final AtomicInteger typesInUse = new AtomicInteger();
     private final AtomicLong heldBytes = new AtomicLong();
 
     /** The part of the held bytes whose entities have been selected for eviction. */
@@ -90,23 +99,36 @@ public final class EntityMemory implements Extension {
         /** Is called once, when a loader that has waited may begin. */
         void onRoom();
 
-        /** Is called periodically while the loader waits and the node is full. */
+        /** Is called periodically while the loader waits and its type is full. */
         void onFull();
     }
 
     /** The permission to load one entity, which lasts until {@link Account#endLoad}. */
     public static final class Load {
         private final Loader loader;
+        private final Object cause;
 
         /** Zero while the load waits. */
         private long bytes;
 
-        public Load(Loader loader) {
+        /**
+         * Creates a load.
+         *
+         * @param cause the kind of input that needs the entity. The kinds take turns, so that a burst of one delays no other.
+         */
+        public Load(Loader loader, Object cause) {
+            this.cause = cause;
             this.loader = loader;
         }
     }
 
     public EntityMemory(long heapBytes) {
+        this(heapBytes, new Heap());
+    }
+
+    EntityMemory(long heapBytes, Heap heap) {
+        this.heap = heap;
+        this.fewEntities = Math.max(INITIAL_LOADS, heap.maxBytes() / FEW_ENTITIES_HEAP_DIVISOR);
         this.heapBytes = heapBytes;
         this.limit = new EntityLimit(heapBytes, System.nanoTime());
         this.evictionBytes = limit.evictionBytes();
@@ -143,7 +165,7 @@ public final class EntityMemory implements Extension {
         return evictionBytes;
     }
 
-    /** Returns how many requests were refused because the node was full. */
+    /** Returns how many requests were refused because their type was full. */
     public long refusals() {
         return refusals.get();
     }
@@ -155,40 +177,41 @@ public final class EntityMemory implements Extension {
     /** Discounts the estimates as far as the heap disproves them, and returns the bytes that are in use. */
     private long compareWithHeap() {
         long held = heldBytes.get();
-        long used = Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
+        long used = heap.usedBytes();
         excessBytes.accumulateAndGet(Math.min(held, heldBytes.get()) - used, Math::max);
         return used;
     }
 
+    private double readOccupancy() {
+        return (double) heap.usedBytes() / heap.maxBytes();
+    }
+
+    /** Divides bytes among the types that have entities in memory. */
+    private long shareOf(long bytes) {
+        return bytes / Math.max(1, typesInUse.get());
+    }
+
     /** Follows the heap, and continues what has waited. Is called several times a second. */
     public void tick(long nowNanos) {
-        double occupancy = (double) compareWithHeap() / Runtime.getRuntime().maxMemory();
-        double collected = readCollectedOccupancy();
+        double occupancy = (double) compareWithHeap() / heap.maxBytes();
+        double collected = heap.collectedOldOccupancy();
         synchronized (this) {
             limit.update(nowNanos, heldBytes.get(), occupancy, collected);
             evictionBytes = limit.evictionBytes();
             refusalBytes = limit.refusalBytes();
+            accounts.forEach(account -> account.updateGrowthLimit(occupancy));
             warnAboutRefusals(nowNanos);
         }
         evictExcess();
         for (Account account : accounts) {
+            account.evictGrowth();
+            account.updatePinnedBytes();
             if (waitingCount > 0 && account.isFull()) {
                 account.waitingLoads().forEach(load -> load.loader.onFull());
             }
         }
         startWaitingLoads(FORCED_LOADS_PER_TICK);
         accounts.forEach(account -> account.writes.tick());
-    }
-
-    private double readCollectedOccupancy() {
-        double highest = 0;
-        for (MemoryPoolMXBean pool : oldGeneration) {
-            MemoryUsage usage = pool.getCollectionUsage();
-            if (usage != null && usage.getMax() > 0) {
-                highest = Math.max(highest, (double) usage.getUsed() / usage.getMax());
-            }
-        }
-        return highest;
     }
 
     @GuardedBy("this")
@@ -212,7 +235,7 @@ public final class EntityMemory implements Extension {
             return;
         }
         try {
-            long shareBytes = evictionBytes / 8 / accounts.size();
+            long shareBytes = shareOf(evictionBytes / 8);
             List<Map.Entry<Account, Long>> largestFirst = accounts.stream()
                     .map(account -> Map.entry(account, account.stayingBytes() - shareBytes))
                     .sorted(Map.Entry.comparingByValue(Comparator.reverseOrder()))
@@ -233,9 +256,10 @@ public final class EntityMemory implements Extension {
             return;
         }
         List<Load> started = new ArrayList<>();
+        double occupancy = readOccupancy();
         synchronized (this) {
             for (Account account : accounts) {
-                account.takeStartable(forcedPerType, started);
+                account.takeStartable(forcedPerType, occupancy, started);
             }
         }
         started.forEach(load -> load.loader.onRoom());
@@ -255,8 +279,20 @@ public final class EntityMemory implements Extension {
         private volatile long expectedBytes = ENTITY_BYTES;
 
         private volatile int estimateCount;
-        private final Set<Load> waiting = new LinkedHashSet<>();
+
+        /** What was left when the evictions of this type had last come to an end. */
+        private volatile long leftBytes;
+
+        private final GrowthLimit growthLimit = new GrowthLimit();
+        private volatile long growthLimitBytes = GrowthLimit.NONE;
+        private final AtomicBoolean isEvictingGrowth = new AtomicBoolean();
+
+        /** The waiting loads by their cause. The cause whose turn is next comes first, and no set is empty. */
+        private final Map<Object, Set<Load>> waiting = new LinkedHashMap<>();
+
+        private volatile int ownWaitingCount;
         private int loadCount;
+        private long ownLoadingBytes;
 
         private Account(LongConsumer evict, boolean isEvictable) {
             this.isEvictable = isEvictable;
@@ -283,12 +319,66 @@ public final class EntityMemory implements Extension {
             return expectedBytes;
         }
 
+        /** Returns how many entities of other types wait to load their data. The result may be stale. */
+        public int waitingCountOfOthers() {
+            return Math.max(0, waitingCount - ownWaitingCount);
+        }
+
+        /** Returns the size of the entities that eviction has not removed. An entity that is leaving may still grow. */
+        private long pinnedBytes() {
+            return isEvictable ? Math.min(leftBytes, stayingBytes()) : stayingBytes();
+        }
+
+        private void updatePinnedBytes() {
+            long bytes = ownBytes.get();
+            leftBytes = ownLeavingBytes.get() == 0 ? bytes : pinnedBytes();
+        }
+
+        private long fewBytes() {
+            return fewEntities * expectedBytes;
+        }
+
+        /** Returns the size up to which the type starts entities although others have used up the room. */
+        private long shareBytes() {
+            return shareOf(Math.min(heapBytes / SHARES_HEAP_DIVISOR, refusalBytes / 2));
+        }
+
         /** Returns whether entities that cannot be evicted leave no room for one of this type. */
         public boolean isFull() {
+            return isFullByEstimates() || isExhaustingHeap();
+        }
+
+        private boolean isFullByEstimates() {
             long maxBytes = refusalBytes - Math.min(expectedBytes, refusalBytes / 4);
             return EntityMemory.this.stayingBytes() > maxBytes
+                    && pinnedBytes() > shareBytes()
                     && compareWithHeap() > maxBytes
                     && EntityMemory.this.stayingBytes() > maxBytes;
+        }
+
+        /** The heap may be full of garbage, so a type that outgrows its limit is refused only after a collection. */
+        private boolean isExhaustingHeap() {
+            return pinnedBytes() - fewBytes() > growthLimitBytes
+                    && Math.min(heap.collectedBytes(), heap.usedBytes()) > EXHAUSTED_OCCUPANCY * heap.maxBytes();
+        }
+
+        private void updateGrowthLimit(double occupancy) {
+            long bytes = stayingBytes();
+            growthLimit.update(occupancy, (double) heldBytes.get() / heap.maxBytes(), bytes, bytes <= fewBytes());
+            growthLimitBytes = growthLimit.bytes();
+        }
+
+        private void evictGrowth() {
+            if (isEvictable && stayingBytes() > growthLimitBytes && isEvictingGrowth.compareAndSet(false, true)) {
+                try {
+                    long bytes = stayingBytes() - growthLimitBytes;
+                    if (bytes > 0) {
+                        evict.accept(bytes);
+                    }
+                } finally {
+                    isEvictingGrowth.set(false);
+                }
+            }
         }
 
         public void recordRefusal() {
@@ -304,9 +394,13 @@ public final class EntityMemory implements Extension {
 
         /** Records a change in the size of an entity. */
         public void add(long bytes) {
-            ownBytes.addAndGet(bytes);
+            long own = ownBytes.addAndGet(bytes);
+            if (own == 0 || own == bytes) {
+                typesInUse.addAndGet(Long.signum(bytes));
+            }
             heldBytes.addAndGet(bytes);
             if (bytes > 0) {
+                evictGrowth();
                 evictExcess();
             } else {
                 if (excessBytes.get() > 0) { // These may have been the bytes that did not exist.
@@ -326,12 +420,16 @@ public final class EntityMemory implements Extension {
 
         /** Returns true if a load may begin now. Otherwise it waits for {@link Loader#onRoom}. */
         public boolean tryBeginLoad(Load load) {
+            double occupancy = readOccupancy();
             synchronized (EntityMemory.this) {
+                updateGrowthLimit(occupancy);
                 if (waiting.isEmpty() && hasRoom()) {
                     begin(load);
                     return true;
                 }
-                waiting.add(load);
+                waiting.computeIfAbsent(load.cause, cause -> new LinkedHashSet<>())
+                        .add(load);
+                ownWaitingCount++;
                 waitingCount++;
             }
             startWaitingLoads(0); // Memory may have been released just before the count became visible.
@@ -342,9 +440,9 @@ public final class EntityMemory implements Extension {
         public void endLoad(Load load) {
             synchronized (EntityMemory.this) {
                 if (load.bytes == 0) {
-                    waiting.remove(load);
-                    waitingCount--;
+                    removeWaiting(load);
                 } else {
+                    ownLoadingBytes -= load.bytes;
                     loadingBytes -= load.bytes;
                     loadCount--;
                 }
@@ -352,26 +450,52 @@ public final class EntityMemory implements Extension {
             startWaitingLoads(0);
         }
 
+        private void removeWaiting(Load load) {
+            Set<Load> loads = Objects.requireNonNull(waiting.get(load.cause));
+            loads.remove(load);
+            if (loads.isEmpty()) {
+                waiting.remove(load.cause);
+            }
+            ownWaitingCount--;
+            waitingCount--;
+        }
+
         private boolean hasRoom() {
             long bytes = Math.min(expectedBytes, refusalBytes / 4);
             return loadCount < INITIAL_LOADS + 2 * estimateCount
                     && (loadCount == 0 || loadingBytes + bytes <= heapBytes / LOADING_HEAP_DIVISOR)
-                    && heldBytes.get() - excessBytes.get() + loadingBytes + bytes <= refusalBytes;
+                    && (heldBytes.get() - excessBytes.get() + loadingBytes + bytes <= refusalBytes
+                            || ownBytes.get() + ownLoadingBytes <= shareBytes())
+                    && hasRoomInHeap()
+                    && !isExhaustingHeap();
+        }
+
+        /** The heap does not show the entities that are loading yet, and still has those that they replace. */
+        private boolean hasRoomInHeap() {
+            long replacedBytes = Math.min(ownLeavingBytes.get(), Math.max(0, ownBytes.get() - growthLimitBytes));
+            return ownLoadingBytes + replacedBytes <= fewBytes() + ownBytes.get() * growthLimit.safeGrowth();
         }
 
         private void begin(Load load) {
             load.bytes = expectedBytes;
+            ownLoadingBytes += load.bytes;
             loadingBytes += load.bytes;
             loadCount++;
         }
 
-        private void takeStartable(int forced, List<Load> started) {
+        private void takeStartable(int forced, double occupancy, List<Load> started) {
+            if (waiting.isEmpty()) {
+                return;
+            }
+            updateGrowthLimit(occupancy);
             int forcedCount = forced > 0 && (isEvictable || !isFull()) ? forced : 0;
-            Iterator<Load> loads = waiting.iterator();
-            for (int count = 0; loads.hasNext() && (hasRoom() || count < forcedCount); count++) {
-                Load load = loads.next();
-                loads.remove();
-                waitingCount--;
+            for (int count = 0; !waiting.isEmpty() && (hasRoom() || count < forcedCount); count++) {
+                Load load = waiting.values().iterator().next().iterator().next();
+                removeWaiting(load);
+                Set<Load> others = waiting.remove(load.cause);
+                if (others != null) {
+                    waiting.put(load.cause, others);
+                }
                 begin(load);
                 started.add(load);
             }
@@ -379,7 +503,7 @@ public final class EntityMemory implements Extension {
 
         private List<Load> waitingLoads() {
             synchronized (EntityMemory.this) {
-                return List.copyOf(waiting);
+                return waiting.values().stream().flatMap(Set::stream).toList();
             }
         }
     }

@@ -42,9 +42,9 @@ public final class HeapWalk {
     private static final int ARRAY_HEADER_BYTES = 16;
     private static final int HASH_ENTRY_BYTES = 10 * ClassLayout.REFERENCE_BYTES;
 
-    /** G1 gives whole regions to an array of half a region or more. */
+    /** G1 gives whole regions to an array of half a region or more. Their size is rounded up to a power of two. */
     private static final long REGION_BYTES = Math.max(
-            1 << 20, Long.highestOneBit(Math.min(64L << 30, Runtime.getRuntime().maxMemory()) / 2048));
+            1 << 20, Long.highestOneBit(Math.min(64L << 30, Runtime.getRuntime().maxMemory()) / 1024 - 1));
 
     /**
      * An object that refers to others.
@@ -151,6 +151,8 @@ public final class HeapWalk {
         } else if (!layout.extendsJdk()) {
             return 0;
         } else if (object instanceof StringBuilder text) {
+            return bytesOfArray((long) text.capacity() * bytesPerCharacter(text));
+        } else if (object instanceof StringBuffer text) {
             return bytesOfArray((long) text.capacity() * bytesPerCharacter(text));
         } else if (object instanceof ByteBuffer buffer) {
             return buffer.isDirect() ? 0 : bytesOfArray(buffer.capacity());

@@ -1,6 +1,8 @@
 package dev.muster.entities.foundation.memory;
 
 import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -9,7 +11,9 @@ import java.util.function.LongSupplier;
 
 /**
  * Bounds the large writes that one entity type has in progress. A small request can cause a large write, so admitting
- * requests is not enough. While the node's limit is exceeded, the entities that are not writing yet get no thread.
+ * requests is not enough. While the node's limit is exceeded, an entity that is not writing yet pauses before an input
+ * that may start such a write. What a handler does is not known until it has run, so these are the kinds of input that
+ * have caused one before. Reads therefore go on.
  *
  * <p>Each type keeps a small share of the limit, so that a bulk update pauses only the types that take part in it. A
  * paused type therefore always has writes of its own, whose end resumes it. Thread safe.
@@ -29,6 +33,7 @@ public final class WriteThrottle {
     private final IntSupplier typeCount;
     private final AtomicLong ownBytes = new AtomicLong();
     private final AtomicInteger passes = new AtomicInteger();
+    private final Set<Object> writingKinds = ConcurrentHashMap.newKeySet();
     private final Queue<Runnable> paused = new ConcurrentLinkedQueue<>();
 
     WriteThrottle(AtomicLong nodeBytes, LongSupplier nodeLimitBytes, IntSupplier typeCount) {
@@ -51,9 +56,26 @@ public final class WriteThrottle {
         return writeBytes < MIN_COUNTED_BYTES ? 0 : writeBytes;
     }
 
-    /** Returns whether an entity has to {@link #pause} before it runs. */
+    /** Records that a kind of input has brought an entity's write to the given size. */
+    public void onWriteCaused(Object kind, long writeBytes) {
+        if (writeBytes >= MIN_COUNTED_BYTES && !writingKinds.contains(kind)) {
+            writingKinds.add(kind);
+        }
+    }
+
+    /** Returns whether a kind of input has ever caused a large write. */
+    public boolean mayWrite(Object kind) {
+        return writingKinds.contains(kind);
+    }
+
+    /** Returns whether an input that may write needs a {@linkplain #tryPass pass}, or has to {@link #pause}. */
     public boolean isExceeded() {
-        return exceeds(nodeLimitBytes.getAsLong()) && passes.getAndUpdate(left -> Math.max(0, left - 1)) == 0;
+        return exceeds(nodeLimitBytes.getAsLong());
+    }
+
+    /** Takes one of the few permissions to run although the limit is exceeded. */
+    public boolean tryPass() {
+        return passes.getAndUpdate(left -> Math.max(0, left - 1)) > 0;
     }
 
     private boolean exceeds(long limitBytes) {

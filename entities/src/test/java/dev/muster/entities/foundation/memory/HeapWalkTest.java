@@ -67,6 +67,11 @@ class HeapWalkTest {
     }
 
     @Test
+    void the_capacity_of_a_string_buffer_is_counted() {
+        assertThat(measure("a", new StringBuffer(10_000).append("text"))).isBetween(10_000L, 11_000L);
+    }
+
+    @Test
     void a_cycle_counts_once() {
         List<Object> cycle = new ArrayList<>();
         cycle.add(new Holder(cycle, new byte[10_000]));
