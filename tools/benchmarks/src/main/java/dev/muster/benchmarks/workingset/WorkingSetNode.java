@@ -6,9 +6,12 @@ import dev.muster.membership.NodeLease;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.EntitySettings;
+import dev.muster.sharding.Overloaded;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -56,6 +59,7 @@ public final class WorkingSetNode {
         node = Node.named("bench")
                 .data(Path.of(parameters.getString("data")))
                 .entity(Document.class, Document::new)
+                .entity(Session.class, Session::new, EntitySettings.defaults().withPassivateAfter(Duration.ofDays(1)))
                 .start();
         NodeLease lease = NodeLease.of(node.system());
         Future<?> unused = Executors.newSingleThreadScheduledExecutor()
@@ -74,6 +78,7 @@ public final class WorkingSetNode {
             return new ChildCommandServer()
                     .on("fill", request -> child.runCallers(own -> own.forEach(child::edit)))
                     .on("mix", request -> child.runCallers(own -> child.mix(own, request.getInt("seconds"))))
+                    .on("sessions", request -> child.openSessions())
                     .on("audit", request -> child.runCallers(own -> own.forEach(child::read)));
         });
     }
@@ -87,6 +92,22 @@ public final class WorkingSetNode {
             int lines = (int) Math.pow(MAX_LINES, random.nextDouble());
             documentsByCaller.get(index % callers).add(new Expected("d" + index, lines));
             bytes += (long) lines * Document.LINE_BYTES;
+        }
+    }
+
+    /** Opens sessions until the node refuses one. */
+    private NamedValues openSessions() {
+        int count = 0;
+        long bytes = 0;
+        try {
+            while (true) {
+                bytes += node.entity(Session.class, "s" + count).await(new Session.Open());
+                count++;
+            }
+        } catch (Overloaded refused) {
+            return NamedValues.empty()
+                    .with("entities", count)
+                    .with("heap", 100.0 * bytes / Runtime.getRuntime().maxMemory());
         }
     }
 
