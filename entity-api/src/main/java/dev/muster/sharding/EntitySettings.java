@@ -69,7 +69,15 @@ public record EntitySettings(
     /** Returns a copy with all passivation settings replaced. The default is {@link PassivationSettings#defaults()}. */
     public EntitySettings withPassivation(PassivationSettings value) {
         return new EntitySettings(
-                value, snapshots, askTimeout, remember, stopDeadline, restartBackoff, heldMessages, groupCommit, uncheckedState);
+                value,
+                snapshots,
+                askTimeout,
+                remember,
+                stopDeadline,
+                restartBackoff,
+                heldMessages,
+                groupCommit,
+                uncheckedState);
     }
 
     /**
@@ -105,7 +113,15 @@ public record EntitySettings(
     /** Returns a copy with all snapshot settings replaced. The default is {@link SnapshotSettings#defaults()}. */
     public EntitySettings withSnapshots(SnapshotSettings value) {
         return new EntitySettings(
-                passivation, value, askTimeout, remember, stopDeadline, restartBackoff, heldMessages, groupCommit, uncheckedState);
+                passivation,
+                value,
+                askTimeout,
+                remember,
+                stopDeadline,
+                restartBackoff,
+                heldMessages,
+                groupCommit,
+                uncheckedState);
     }
 
     /**
@@ -141,7 +157,15 @@ public record EntitySettings(
      */
     public EntitySettings withAskTimeout(Duration timeout) {
         return new EntitySettings(
-                passivation, snapshots, timeout, remember, stopDeadline, restartBackoff, heldMessages, groupCommit, uncheckedState);
+                passivation,
+                snapshots,
+                timeout,
+                remember,
+                stopDeadline,
+                restartBackoff,
+                heldMessages,
+                groupCommit,
+                uncheckedState);
     }
 
     /**
@@ -152,7 +176,15 @@ public record EntitySettings(
      */
     public EntitySettings withRemember(Remember mode) {
         return new EntitySettings(
-                passivation, snapshots, askTimeout, mode, stopDeadline, restartBackoff, heldMessages, groupCommit, uncheckedState);
+                passivation,
+                snapshots,
+                askTimeout,
+                mode,
+                stopDeadline,
+                restartBackoff,
+                heldMessages,
+                groupCommit,
+                uncheckedState);
     }
 
     /**
@@ -163,7 +195,15 @@ public record EntitySettings(
      */
     public EntitySettings withStopDeadline(Duration deadline) {
         return new EntitySettings(
-                passivation, snapshots, askTimeout, remember, deadline, restartBackoff, heldMessages, groupCommit, uncheckedState);
+                passivation,
+                snapshots,
+                askTimeout,
+                remember,
+                deadline,
+                restartBackoff,
+                heldMessages,
+                groupCommit,
+                uncheckedState);
     }
 
     /**
@@ -176,7 +216,15 @@ public record EntitySettings(
     public EntitySettings withRestartBackoff(Duration minBackoff, Duration maxBackoff) {
         RestartBackoff value = new RestartBackoff(minBackoff, maxBackoff);
         return new EntitySettings(
-                passivation, snapshots, askTimeout, remember, stopDeadline, value, heldMessages, groupCommit, uncheckedState);
+                passivation,
+                snapshots,
+                askTimeout,
+                remember,
+                stopDeadline,
+                value,
+                heldMessages,
+                groupCommit,
+                uncheckedState);
     }
 
     /**
@@ -188,7 +236,15 @@ public record EntitySettings(
      */
     public EntitySettings withHeldMessages(int maxMessages) {
         return new EntitySettings(
-                passivation, snapshots, askTimeout, remember, stopDeadline, restartBackoff, maxMessages, groupCommit, uncheckedState);
+                passivation,
+                snapshots,
+                askTimeout,
+                remember,
+                stopDeadline,
+                restartBackoff,
+                maxMessages,
+                groupCommit,
+                uncheckedState);
     }
 
     /**
@@ -202,7 +258,15 @@ public record EntitySettings(
      */
     public EntitySettings withGroupCommit() {
         return new EntitySettings(
-                passivation, snapshots, askTimeout, remember, stopDeadline, restartBackoff, heldMessages, true, uncheckedState);
+                passivation,
+                snapshots,
+                askTimeout,
+                remember,
+                stopDeadline,
+                restartBackoff,
+                heldMessages,
+                true,
+                uncheckedState);
     }
 
     /**
@@ -216,7 +280,15 @@ public record EntitySettings(
      */
     public EntitySettings withUncheckedState() {
         return new EntitySettings(
-                passivation, snapshots, askTimeout, remember, stopDeadline, restartBackoff, heldMessages, groupCommit, true);
+                passivation,
+                snapshots,
+                askTimeout,
+                remember,
+                stopDeadline,
+                restartBackoff,
+                heldMessages,
+                groupCommit,
+                true);
     }
 
     static void requireBetween(String name, Duration value, Duration min, Duration max) {

@@ -179,9 +179,13 @@ public abstract class EventSourcedEntity<E extends EventSourcedEntity<E, S, V>, 
      * Declares the version of the logic in {@link #apply}. Raise it when a release computes a different state from the
      * same events. Muster then ignores older snapshots and replays all events. Call this in the constructor.
      *
+     * <p>Without this call, an entity replays its events after every change to the class files of the entity, its state
+     * or its events, unless it has deleted some. With it, only the version counts. So declare it if {@code apply}
+     * depends on other classes, or if the histories are too long to replay after each release.
+     *
      * <p>You need not raise it when the structure of the state changes, because Muster detects that itself.
      *
-     * @param version 1 or higher; the default is 1
+     * @param version 1 or higher; an entity that does not declare it has version 1
      * @throws IllegalArgumentException if {@code version} is less than 1
      */
     protected final void applyVersion(int version) {

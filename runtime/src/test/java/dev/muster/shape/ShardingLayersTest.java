@@ -34,7 +34,7 @@ class ShardingLayersTest {
             api.classfile:
             api.schema:
             api.codec:                   api.classfile api.schema api.spi.Redaction
-            api.protocol:                api.spi api.codec api.schema
+            api.protocol:                api.spi api.classfile api.codec api.schema
             api.json:                    api.codec api.schema
             api.client:                  api.spi api.codec api.schema api.protocol api.json
             core.pekko:

@@ -133,7 +133,7 @@ class RecoveryStepsTest {
 
     @Test
     void an_entity_holds_no_session_while_it_waits_for_its_turn_to_rebuild() {
-        ScriptedSession waiting = new ScriptedSession(LongStream.empty());
+        ScriptedSession waiting = new ScriptedSession(LongStream.rangeClosed(1, 3));
         waiting.snapshots.add(SelectedSnapshot.create(new SnapshotMetadata("Purse|p", 10_000, 0), "unusable"));
         SESSIONS.add(() -> waiting);
         SESSIONS.add(() -> new ScriptedSession(LongStream.rangeClosed(1, 3)));

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -64,6 +65,51 @@ class SnapshotSchemaChangeTest {
         assertThat(release(Forger.class, Forger::new, EVERY_TEN).ask("cached", new Forger.Get()))
                 .as("what another apply would make of them")
                 .isEqualTo(new Forger.Content(20));
+    }
+
+    @Test
+    void changed_code_replays_the_events_once() {
+        fill("fee", EVERY_TEN, 25, 20);
+        AtomicInteger applied = new AtomicInteger();
+        ReleaseHost<Doubling> second = release(Doubling.class, () -> new Doubling(applied), EVERY_TEN);
+
+        assertThat(second.ask("fee", new Doubling.Get())).isEqualTo(new Doubling.Content(50));
+        awaitSnapshots("Purse|fee", 25L);
+        second.leave();
+
+        assertThat(second.ask("fee", new Doubling.Get())).isEqualTo(new Doubling.Content(50));
+        assertThat(applied).hasValue(25);
+    }
+
+    @Test
+    void an_entity_that_moves_between_members_with_different_code_replays_only_once() {
+        ReleaseHost<Purse> first = fill("moves", EVERY_TEN, 20, 20);
+        AtomicInteger applied = new AtomicInteger();
+        ReleaseHost<Doubling> second = release(Doubling.class, () -> new Doubling(applied), EVERY_TEN);
+        first.rollout.setHasMembersWithOtherCode(true);
+        second.rollout.setHasMembersWithOtherCode(true);
+
+        for (int move = 0; move < 3; move++) {
+            assertThat(second.ask("moves", new Doubling.Get())).isEqualTo(new Doubling.Content(40));
+            awaitSnapshots("Purse#2|moves", 20L);
+            second.leave();
+            assertThat(first.ask("moves", new Purse.Get())).isEqualTo(new Purse.Content(20));
+            first.leave();
+        }
+
+        assertThat(applied).hasValue(20);
+        assertThat(TestSnapshots.SAVED).containsOnlyOnce("Purse|moves 20", "Purse#2|moves 20");
+    }
+
+    @Test
+    void changed_code_keeps_a_snapshot_whose_events_are_gone_and_waits_for_no_rebuild() {
+        ReleaseHost<Purse> first = fill("kept", FORGETFUL, 10_000, 10_000);
+        first.ask("kept", new Purse.Add(3));
+        first.leave();
+        ReleaseHost<Doubling> second = release(Doubling.class, () -> new Doubling(new AtomicInteger()), FORGETFUL);
+        second.rebuildLimiter.tryAcquire(() -> {});
+
+        assertThat(second.ask("kept", new Doubling.Get())).isEqualTo(new Doubling.Content(10_006));
     }
 
     @Test
@@ -389,9 +435,34 @@ class SnapshotSchemaChangeTest {
         }
     }
 
+    /** A release that changes {@code apply} and declares no {@code applyVersion}. */
+    @Wire("Purse")
+    public static final class Doubling extends EventSourcedEntity<Doubling, Doubling.Content, Added> {
+        public record Add(int events) implements Request<Doubling, Content> {}
+
+        public record Get() implements Request<Doubling, Content> {}
+
+        public record Content(long total) {}
+
+        private final AtomicInteger applied;
+
+        public Doubling(AtomicInteger applied) {
+            super(new Content(0));
+            this.applied = applied;
+            on(Add.class, add -> persist(ones(add.events())).thenReply(Function.identity()));
+            on(Get.class, get -> reply(state()));
+        }
+
+        @Override
+        protected Content apply(Content state, Added event) {
+            applied.incrementAndGet();
+            return new Content(state.total() + 2 * event.by());
+        }
+    }
+
     /**
-     * A release that changes {@code apply} but not {@code applyVersion}, so its state shows whether a snapshot was
-     * used.
+     * A release that changes {@code apply} but declares the same {@code applyVersion}, so its state shows whether a
+     * snapshot was used.
      */
     @Wire("Purse")
     public static final class Forger extends EventSourcedEntity<Forger, Forger.Content, Added> {
@@ -401,6 +472,7 @@ class SnapshotSchemaChangeTest {
 
         public Forger() {
             super(new Content(0));
+            applyVersion(1);
             on(Get.class, get -> reply(state()));
         }
 

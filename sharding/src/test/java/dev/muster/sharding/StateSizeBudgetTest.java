@@ -65,7 +65,9 @@ class StateSizeBudgetTest {
         @Override
         protected Products apply(Products products, Changed changed) {
             return new Products(
-                    changed.size() == 0 ? products.bySku() : entries(changed.size(), sku -> new Product(1, List.of("new"))),
+                    changed.size() == 0
+                            ? products.bySku()
+                            : entries(changed.size(), sku -> new Product(1, List.of("new"))),
                     products.version() + 1);
         }
     }
@@ -81,7 +83,10 @@ class StateSizeBudgetTest {
 
         Inventory() {
             super(new Counts(new HashMap<>()));
-            on(Count.class, count -> persist(new Counted(count.size())).thenReply(counts -> counts.bySku().size()));
+            on(
+                    Count.class,
+                    count -> persist(new Counted(count.size()))
+                            .thenReply(counts -> counts.bySku().size()));
             on(Inventory.Find.class, find -> reply(state().bySku().get(find.sku())));
         }
 
@@ -119,7 +124,11 @@ class StateSizeBudgetTest {
 
     /** A snapshot encodes the whole state, so the events are measured between snapshots. */
     private static <E extends Entity<E>> void assertSameCost(
-            Class<E> type, Function<Integer, Request<E, ?>> fill, Request<E, ?> request, int snapshotEvery, long maxBytes) {
+            Class<E> type,
+            Function<Integer, Request<E, ?>> fill,
+            Request<E, ?> request,
+            int snapshotEvery,
+            long maxBytes) {
         EntitySettings settings = EntitySettings.defaults().withSnapshotEvery(snapshotEvery);
         try (ClusterKit kit = ClusterKit.of(
                 ClusterKit.application()
@@ -141,8 +150,12 @@ class StateSizeBudgetTest {
                 }
             }
 
-            LongSummaryStatistics range = bytes.values().stream().mapToLong(Long::longValue).summaryStatistics();
-            assertThat(range.getMax()).as("%s", bytes).isLessThan(range.getMin() * 6 / 5).isLessThan(maxBytes);
+            LongSummaryStatistics range =
+                    bytes.values().stream().mapToLong(Long::longValue).summaryStatistics();
+            assertThat(range.getMax())
+                    .as("%s", bytes)
+                    .isLessThan(range.getMin() * 6 / 5)
+                    .isLessThan(maxBytes);
         }
     }
 
@@ -156,6 +169,8 @@ class StateSizeBudgetTest {
     }
 
     private static <V> Map<String, V> entries(int size, Function<String, V> value) {
-        return IntStream.range(0, size).mapToObj(number -> "sku" + number).collect(toUnmodifiableMap(sku -> sku, value));
+        return IntStream.range(0, size)
+                .mapToObj(number -> "sku" + number)
+                .collect(toUnmodifiableMap(sku -> sku, value));
     }
 }

@@ -136,9 +136,11 @@ class UnsavedChangesTest {
         return Stream.of(
                 Named.of("a lazy field", stock -> stock.notes = new ArrayList<>()),
                 Named.of("a lazy entry", stock -> stock.byShelf.computeIfAbsent("new", key -> new ArrayList<>())),
-                Named.of("nested lazy entries", stock -> stock.byRoom
-                        .computeIfAbsent("room", key -> new HashMap<>())
-                        .computeIfAbsent("shelf", key -> new ArrayList<>())),
+                Named.of(
+                        "nested lazy entries",
+                        stock -> stock.byRoom
+                                .computeIfAbsent("room", key -> new HashMap<>())
+                                .computeIfAbsent("shelf", key -> new ArrayList<>())),
                 Named.of("an equal value", stock -> stock.labels.put("a", new Label("old"))),
                 Named.of("an element that is put back", stock -> {
                     String first = stock.codes.iterator().next();
@@ -186,7 +188,8 @@ class UnsavedChangesTest {
 
     @Test
     void an_unchecked_state_holds_what_the_handlers_have_left_until_it_is_loaded_again() {
-        try (ClusterKit kit = open(stock -> stock.count++, EntitySettings.defaults().withUncheckedState())) {
+        try (ClusterKit kit =
+                open(stock -> stock.count++, EntitySettings.defaults().withUncheckedState())) {
             EntityRef<Store> store = kit.entity(Store.class, "a");
 
             assertThat(change(store, Ending.REPLY)).isEqualTo(1);

@@ -38,7 +38,10 @@ public record DeliveryRecord(
     /** The tag of an extension with events that have to wait for the end of an erasure. */
     public static final int WITHHELD_EVENTS = 10;
 
-    static final int LAST_TAG = WITHHELD_EVENTS;
+    /** The tag of a snapshot's extension with the hash of the code that computed its state. */
+    public static final int APPLY_CODE = 11;
+
+    static final int LAST_TAG = APPLY_CODE;
 
     private static final int ENTRY_OVERHEAD_BYTES = 200;
 

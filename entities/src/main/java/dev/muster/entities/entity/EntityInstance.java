@@ -66,7 +66,9 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
         behavior.setFeatures(this);
         TypeProtocol protocol = typeContext().protocol();
         // A process gives its steps copies.
-        if (protocol.hasMutableState() && protocol.process() == null && !typeContext().settings().uncheckedState()) {
+        if (protocol.hasMutableState()
+                && protocol.process() == null
+                && !typeContext().settings().uncheckedState()) {
             behavior.setStateGuard(new StateGuard(protocol, () -> storage.committedState(this)));
         }
         UpdateLog topicLog = behavior.topicLog();

@@ -5,6 +5,7 @@ import dev.muster.entities.foundation.threads.ThreadProgress;
 import dev.muster.entities.journal.UnloadableSnapshot;
 import dev.muster.entities.lifecycle.StoreResult;
 import dev.muster.entities.storage.RecoveryPlan.Candidate;
+import dev.muster.entities.storage.RecoveryPlan.Tolerance;
 import dev.muster.entityapi.protocol.Envelope;
 import dev.muster.entityapi.protocol.SnapshotSchema;
 import dev.muster.entityapi.protocol.SnapshotSchema.Usability;
@@ -24,11 +25,11 @@ import org.slf4j.Logger;
 
 /**
  * Recovers the state of an event-sourced entity during activation. A snapshot is only a cache: if none matches the
- * state's current schema, as decided by {@link SnapshotSchema}, the state is rebuilt from all events.
+ * current schema and code, as decided by {@link SnapshotSchema}, the state is rebuilt from all events.
  *
- * <p>If events are missing, recovery starts over once, because the previous owner may have deleted them after saving a
- * snapshot that the first attempt did not see. The second attempt also accepts a snapshot with another schema if it has
- * all the required fields. If the missing events are only in an unusable snapshot, the entity fails to start, and no
+ * <p>If events are missing, recovery starts over, because the previous owner may have deleted them after saving a
+ * snapshot that the first attempt did not see. Each further attempt has a higher {@link Tolerance} for the snapshots of
+ * other releases. If the missing events are only in an unusable snapshot, the entity fails to start, and no
  * data is lost. If no snapshot contains them, the store was damaged, and the entity starts without them. Snapshots of
  * an erased {@linkplain EntityGenerations generation} are ignored.
  *
@@ -58,7 +59,7 @@ final class EventRecovery implements PagedReplay.Listener {
     private boolean isLongReplay;
     private boolean isStopRequested;
     private boolean isEnded;
-    private boolean isSecondAttempt;
+    private Tolerance tolerance = Tolerance.NONE;
     private RecoveryPlan plan = RecoveryPlan.ALL_EVENTS;
 
     /** The replay of the current attempt, or null if it has not started. */
@@ -134,21 +135,40 @@ final class EventRecovery implements PagedReplay.Listener {
     }
 
     private void onSnapshotsLoaded(List<String> snapshotIds, List<SelectedSnapshot> found) {
-        plan = found.isEmpty()
-                ? RecoveryPlan.ALL_EVENTS
-                : RecoveryPlan.of(evaluate(snapshotIds, found), isSecondAttempt);
-        if (isEnded) { // A snapshot that is needed could not be loaded.
-            return;
-        }
-        isLongReplay |= plan.unusedSnapshotsUpTo() - plan.replayAfterNr() >= LONG_HISTORY_EVENTS;
-        if (isLongReplay && isStopRequested) {
-            abortIfLongReplay();
-        } else if (!isLongReplay || type.rebuildLimiter().tryAcquire(restartTask)) {
+        plan = found.isEmpty() ? RecoveryPlan.ALL_EVENTS : RecoveryPlan.of(evaluate(snapshotIds, found), tolerance);
+        if (!isEnded) { // Otherwise a snapshot that is needed could not be loaded.
             storage.snapshots().startFrom(plan, found);
             startReplay();
-        } else {
-            storage.session().close(); // Other entities may recover while this one waits for its turn.
         }
+    }
+
+    /**
+     * Returns whether the replay may go on with an entry. A long one has to wait for its turn, and then starts over.
+     * Only an entry shows that it is long, because the events that a snapshot covers may have been deleted or erased.
+     */
+    private boolean tryTakeTurn(long sequenceNr) {
+        if (isLongReplay || plan.unusedSnapshotsUpTo() - sequenceNr + 1 < LONG_HISTORY_EVENTS) {
+            return true;
+        }
+        isLongReplay = true;
+        if (isStopRequested) {
+            abortIfLongReplay();
+            return false;
+        }
+        if (plan.hasOtherCode()) {
+            LOG.info(
+                    "[{}] replays {} entries, because other code computed its snapshot. A type that declares its"
+                            + " applyVersion keeps its snapshots",
+                    storage.entity().label(),
+                    plan.unusedSnapshotsUpTo() - sequenceNr + 1);
+        }
+        if (type.rebuildLimiter().tryAcquire(restartTask)) {
+            return true;
+        }
+        cancelReplay();
+        storage.session().close(); // Other entities may recover while this one waits for its turn.
+        resetToInitialState();
+        return false;
     }
 
     /**
@@ -158,9 +178,10 @@ final class EventRecovery implements PagedReplay.Listener {
     private List<Candidate> evaluate(List<String> snapshotIds, List<SelectedSnapshot> found) {
         List<Candidate> candidates = new ArrayList<>();
         for (SelectedSnapshot snapshot : found) {
-            if (isSecondAttempt
+            if (tolerance == Tolerance.OTHER_SCHEMA
                     || candidates.isEmpty()
                     || candidates.get(0).usability() != Usability.USABLE
+                    || (candidates.get(0).isOfOtherCode() && snapshot.snapshot() instanceof StoredState)
                     || TypeStorage.isPartial(snapshot)) {
                 if (snapshot.snapshot() instanceof UnloadableSnapshot unloadable) {
                     fail(unloadable.cause());
@@ -210,7 +231,7 @@ final class EventRecovery implements PagedReplay.Listener {
     public void onEntry(JournalEntry entry) {
         if (!(entry.payload() instanceof Envelope stored)) {
             recordForeignItem("event", entry.sequenceNr(), entry.payload());
-        } else if (tryContinueAfter(entry.sequenceNr() - 1)) {
+        } else if (tryContinueAfter(entry.sequenceNr() - 1) && tryTakeTurn(entry.sequenceNr())) {
             apply(stored, entry.sequenceNr());
         }
     }
@@ -262,10 +283,13 @@ final class EventRecovery implements PagedReplay.Listener {
         return true;
     }
 
-    /** Fails the recovery, and returns true, if a snapshot proves that there were more events. */
-    private boolean failOnLostEvents(long lastSequenceNr) {
+    /** Starts over or fails the recovery, and returns true, if a snapshot proves that there were more events. */
+    private boolean retryOrFailOnLostEvents(long lastSequenceNr) {
         if (plan.unusedSnapshotsUpTo() <= lastSequenceNr) {
             return false;
+        }
+        if (tolerance.after(plan) == Tolerance.OTHER_CODE) {
+            return retryOrFailOnGap();
         }
         failAsUnreadable(
                 new UnserializableMessage(
@@ -278,7 +302,7 @@ final class EventRecovery implements PagedReplay.Listener {
     public void onCompleted(long highestSequenceNr) {
         long lastSequenceNr = Math.max(highestSequenceNr, replay.replayedTo());
         boolean isEmptied = lastSequenceNr > replay.replayedTo();
-        if (!tryContinueAfter(lastSequenceNr) || failOnForeignItem() || failOnLostEvents(lastSequenceNr)) {
+        if (!tryContinueAfter(lastSequenceNr) || failOnForeignItem() || retryOrFailOnLostEvents(lastSequenceNr)) {
             return;
         }
         if (isEmptied) {
@@ -330,7 +354,7 @@ final class EventRecovery implements PagedReplay.Listener {
         if (previousGenerationEnd > 0 && (plan.startSnapshot() != null || plan.unusedSnapshotsUpTo() > 0)) {
             storage.snapshots().deleteErasedGeneration(previousGenerationEnd);
         }
-        storage.snapshots().afterRecovery(instance, lastSequenceNr, plan.startsFromCurrentSchema());
+        storage.snapshots().afterRecovery(instance, lastSequenceNr, plan);
     }
 
     private <T extends @Nullable Object> void continueAfter(CompletableFuture<T> operation, Consumer<T> next) {
@@ -400,8 +424,8 @@ final class EventRecovery implements PagedReplay.Listener {
      * without them.
      */
     private boolean retryOrFailOnGap() {
-        if (!isSecondAttempt) {
-            isSecondAttempt = true;
+        if (tolerance != Tolerance.OTHER_SCHEMA) {
+            tolerance = tolerance.after(plan);
             resetToInitialState();
             start();
             return true;

@@ -11,13 +11,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Determines which snapshot an entity recovers from, and which slot its new snapshots go to. That is the slot that has
- * a snapshot with the current schema, or else the one with the older snapshot, so that another release's snapshots
- * survive. After recovery, and once no other release is running, new snapshots go to the first slot, which every
+ * a snapshot with the current schema and code, or else the one with the older snapshot, so that another release's
+ * snapshots survive. After recovery, and once no other release is running, new snapshots go to the first slot, which every
  * release reads.
  *
  * @param startSnapshot the snapshot to start from; null to replay all events
  * @param slot the slot for new snapshots
  * @param isOwnSlot whether that slot holds a snapshot with the current schema
+ * @param hasOtherCode whether a snapshot would be usable if other code had not computed it
  * @param unusedSnapshotsUpTo the highest sequence number of a snapshot that was not chosen; 0 if there is none
  * @param hasForeignSnapshots whether the other slot holds a snapshot
  * @param unreadField a newer release's Protobuf field that makes a snapshot unusable; null if there is none
@@ -26,15 +27,17 @@ record RecoveryPlan(
         @Nullable Candidate startSnapshot,
         SnapshotSlot slot,
         boolean isOwnSlot,
+        boolean hasOtherCode,
         long unusedSnapshotsUpTo,
         boolean hasForeignSnapshots,
         @Nullable UnreadComponent unreadField) {
     /** The plan for an entity without snapshots. */
-    static final RecoveryPlan ALL_EVENTS = new RecoveryPlan(null, SnapshotSlot.FIRST, false, 0, false, null);
+    static final RecoveryPlan ALL_EVENTS = new RecoveryPlan(null, SnapshotSlot.FIRST, false, false, 0, false, null);
 
     /**
      * The newest snapshot in one slot.
      *
+     * @param isOfOtherCode see {@link dev.muster.entityapi.protocol.ApplyCode#differsFrom}
      * @param state the state, converted to the current schema; null if the snapshot is unusable
      * @param deliveryState the delivery state stored with it
      * @param isPartial see {@link dev.muster.entityapi.protocol.SnapshotSchema#isPartial}
@@ -44,23 +47,44 @@ record RecoveryPlan(
             SnapshotSlot slot,
             long sequenceNr,
             Usability usability,
+            boolean isOfOtherCode,
             @Nullable Object state,
             DeliveryRecord deliveryState,
             boolean isPartial,
-            @Nullable UnreadComponent unreadField) {}
+            @Nullable UnreadComponent unreadField) {
+        /** Returns whether the snapshot has the current schema and code. */
+        boolean isCurrent() {
+            return usability == Usability.USABLE && !isOfOtherCode;
+        }
+    }
 
-    /**
-     * Chooses among the snapshots that were found.
-     *
-     * @param areEventsMissing whether an earlier attempt found a gap in the events, so that a snapshot is accepted even
-     *     if the state would normally be rebuilt instead
-     */
-    static RecoveryPlan of(List<Candidate> candidates, boolean areEventsMissing) {
-        Candidate startSnapshot = newest(
-                candidates,
-                candidate -> areEventsMissing ? candidate.usability() != Usability.UNUSABLE : isUsable(candidate));
-        Candidate currentSchema = newest(candidates, candidate -> candidate.usability() == Usability.USABLE);
-        SnapshotSlot slot = currentSchema == null ? slotWithOlderSnapshot(candidates) : currentSchema.slot();
+    /** Which snapshots an attempt to recover accepts. It accepts more whenever an attempt has found events missing. */
+    enum Tolerance {
+        /** Only those that a replay of the events would reproduce. */
+        NONE,
+        OTHER_CODE,
+        /** Also those with another schema, if they have all the required fields. */
+        OTHER_SCHEMA;
+
+        /** Returns the tolerance of the attempt that follows one with this tolerance and a plan. */
+        Tolerance after(RecoveryPlan plan) {
+            return this == NONE && plan.hasOtherCode() ? OTHER_CODE : OTHER_SCHEMA;
+        }
+
+        private boolean accepts(Candidate candidate) {
+            return switch (this) {
+                case NONE -> isUsable(candidate) && !candidate.isOfOtherCode();
+                case OTHER_CODE -> isUsable(candidate);
+                case OTHER_SCHEMA -> candidate.usability() != Usability.UNUSABLE;
+            };
+        }
+    }
+
+    /** Chooses among the snapshots that were found. */
+    static RecoveryPlan of(List<Candidate> candidates, Tolerance tolerance) {
+        Candidate startSnapshot = newest(candidates, tolerance::accepts);
+        Candidate current = newest(candidates, Candidate::isCurrent);
+        SnapshotSlot slot = current == null ? slotWithOlderSnapshot(candidates) : current.slot();
         long unusedSnapshotsUpTo = candidates.stream()
                 .filter(candidate -> startSnapshot == null || candidate.slot() != startSnapshot.slot())
                 .mapToLong(Candidate::sequenceNr)
@@ -69,7 +93,9 @@ record RecoveryPlan(
         return new RecoveryPlan(
                 startSnapshot,
                 slot,
-                currentSchema != null,
+                candidates.stream()
+                        .anyMatch(candidate -> candidate.slot() == slot && candidate.usability() == Usability.USABLE),
+                candidates.stream().anyMatch(candidate -> candidate.isOfOtherCode() && isUsable(candidate)),
                 unusedSnapshotsUpTo,
                 candidates.stream().anyMatch(candidate -> candidate.slot() != slot),
                 candidates.stream()
@@ -84,8 +110,8 @@ record RecoveryPlan(
         return startSnapshot == null ? 0 : startSnapshot.sequenceNr();
     }
 
-    boolean startsFromCurrentSchema() {
-        return startSnapshot != null && startSnapshot.usability() == Usability.USABLE;
+    boolean startsFromCurrentSnapshot() {
+        return startSnapshot != null && startSnapshot.isCurrent();
     }
 
     private static boolean isUsable(Candidate candidate) {

@@ -28,10 +28,10 @@ final class SnapshotWriter {
     /** Null until recovery has chosen where to start. */
     private @Nullable EventCounter eventCounter;
 
-    /** The slot that holds the snapshots with the current state schema. */
+    /** The slot that holds the snapshots with the current state schema and code. */
     private SnapshotSlot slot = SnapshotSlot.FIRST;
 
-    /** Whether the other slot holds snapshots, which have another release's schema. */
+    /** Whether the other slot holds snapshots, which have another release's schema or code. */
     private boolean hasForeignSnapshots;
 
     /** The last snapshot that this instance has tried to save, since the current attempt to recover began. */
@@ -102,17 +102,18 @@ final class SnapshotWriter {
     }
 
     /**
-     * Catches up after a recovery: saves a snapshot if one is due or belongs in the first slot, and deletes those of
-     * another release if they are no longer needed.
+     * Catches up after a recovery: saves a snapshot if one is due, replaces that of other code or belongs in the first
+     * slot, and deletes those of another release if they are no longer needed.
      */
-    void afterRecovery(EntityStorage.Instance instance, long sequenceNr, boolean isFromCurrentSchema) {
+    void afterRecovery(EntityStorage.Instance instance, long sequenceNr, RecoveryPlan plan) {
         boolean isChangingSlot = shouldReturnToFirstSlot();
+        boolean isOutdated = plan.hasOtherCode() && !plan.startsFromCurrentSnapshot() && sequenceNr > erasedAtNr;
         saveIfDue(
                 instance,
                 sequenceNr,
-                isChangingSlot ? 0 : storage.type().snapshots().every(),
+                isChangingSlot || isOutdated ? 0 : storage.type().snapshots().every(),
                 0);
-        if (isFromCurrentSchema && !isChangingSlot) {
+        if (plan.startsFromCurrentSnapshot() && !isChangingSlot) {
             deleteForeignSnapshots();
         }
         Runnable deletion = deferredDeletion;
@@ -168,9 +169,12 @@ final class SnapshotWriter {
         try {
             return new StoredState(
                     storage.type().protocol().encodeSnapshot(instance.behavior().state()),
-                    EntityGenerations.addErasureTo(
-                            counter().addCheckpointsTo(tracker == null ? DeliveryRecord.EMPTY : tracker.snapshot()),
-                            erasedAtNr));
+                    storage.type()
+                            .addCodeTo(EntityGenerations.addErasureTo(
+                                    counter()
+                                            .addCheckpointsTo(
+                                                    tracker == null ? DeliveryRecord.EMPTY : tracker.snapshot()),
+                                    erasedAtNr)));
         } catch (Throwable unserializable) { // The accessors of a record are user code.
             LOG.warn(
                     "[{}] failed to encode a snapshot and continues without it: [{}]",
@@ -200,7 +204,7 @@ final class SnapshotWriter {
         }
     }
 
-    /** Snapshots with other schemas are kept during a rollout, because the other release needs them. */
+    /** Snapshots with other schemas or code are kept during a rollout, because the other release needs them. */
     private void deleteForeignSnapshots() {
         if (hasForeignSnapshots && !isNeededByOtherRelease()) {
             hasForeignSnapshots = false;
@@ -266,9 +270,13 @@ final class SnapshotWriter {
         return slot != SnapshotSlot.FIRST && !isNeededByOtherRelease();
     }
 
-    /** Returns whether another release may need the events, or the snapshots in the other slot. */
+    /**
+     * Returns whether another release may need the events, or the snapshots in the other slot. Other code alone does not
+     * hold up the deletion of events, after which any code uses the same snapshot.
+     */
     private boolean isNeededByOtherRelease() {
-        return storage.type().rollout().isInProgress();
+        RolloutGuard rollout = storage.type().rollout();
+        return rollout.isInProgress() || (rollout.hasMembersWithOtherCode() && keptEvents() == Long.MAX_VALUE);
     }
 
     private String idOf(SnapshotSlot snapshotSlot) {

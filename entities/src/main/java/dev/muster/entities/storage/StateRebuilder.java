@@ -2,6 +2,7 @@ package dev.muster.entities.storage;
 
 import dev.muster.entities.behavior.EntityBehavior;
 import dev.muster.entities.storage.RecoveryPlan.Candidate;
+import dev.muster.entities.storage.RecoveryPlan.Tolerance;
 import dev.muster.entityapi.protocol.Envelope;
 import dev.muster.entityapi.protocol.UnreadValues;
 import java.util.ArrayList;
@@ -96,19 +97,26 @@ public final class StateRebuilder {
             Supplier<EntityBehavior> behaviorFactory,
             Function<String, Optional<SelectedSnapshot>> snapshots,
             EventSource eventSource) {
+        Tolerance tolerance = Tolerance.NONE;
         StateRebuilder rebuilder = new StateRebuilder(
-                type, RecoveryPlan.of(loadSnapshotCandidates(type, entityId, snapshots), false), behaviorFactory);
-        rebuilder.catchUp(eventSource);
+                type, RecoveryPlan.of(loadSnapshotCandidates(type, entityId, snapshots), tolerance), behaviorFactory);
+        rebuilder.replayToEnd(eventSource);
         for (int retry = 0; retry < MAX_RETRIES && rebuilder.hasMissingEvents; retry++) {
-            RecoveryPlan plan = RecoveryPlan.of(loadSnapshotCandidates(type, entityId, snapshots), true);
-            if (retry > 0 && plan.replayAfterNr() == rebuilder.plan.replayAfterNr()) {
+            boolean isRepeated = tolerance == Tolerance.OTHER_SCHEMA;
+            tolerance = tolerance.after(rebuilder.plan);
+            RecoveryPlan plan = RecoveryPlan.of(loadSnapshotCandidates(type, entityId, snapshots), tolerance);
+            if (isRepeated && plan.replayAfterNr() == rebuilder.plan.replayAfterNr()) {
                 break;
             }
             rebuilder = new StateRebuilder(type, plan, behaviorFactory);
-            rebuilder.catchUp(eventSource);
+            rebuilder.replayToEnd(eventSource);
         }
-        rebuilder.handleGapUpTo(rebuilder.plan.unusedSnapshotsUpTo()); // The journal may have lost its end.
         return rebuilder;
+    }
+
+    private void replayToEnd(EventSource eventSource) {
+        catchUp(eventSource);
+        handleGapUpTo(plan.unusedSnapshotsUpTo()); // The journal may have lost its end.
     }
 
     /** Applies the entries that follow those already applied, and returns whether the state is complete. */

@@ -12,6 +12,9 @@ import dev.muster.entityapi.protocol.SnapshotSchema;
 import dev.muster.entityapi.protocol.SnapshotSchema.Usability;
 import dev.muster.entityapi.protocol.TypeProtocol;
 import dev.muster.entityapi.schema.UnreadComponent;
+import dev.muster.membership.wire.Extension;
+import dev.muster.membership.wire.Extensions;
+import dev.muster.membership.wire.FrameReader;
 import dev.muster.sharding.SnapshotSettings;
 import dev.muster.sharding.UnserializableMessage;
 import java.util.List;
@@ -106,12 +109,15 @@ public record TypeStorage(
                                 .findNewerField(entityId, decoded)
                                 .orElse(null);
                 if (decoded != null && unreadField == null) {
+                    Extensions extensions = stored.deliveryState().extensions();
+                    FrameReader code = extensions.find(DeliveryRecord.APPLY_CODE);
                     return new Candidate(
                             slot,
                             sequenceNr,
                             usability,
+                            code != null && protocol.snapshotSchema().code().differsFrom(code.readFixed64()),
                             decoded.valueEvenIfPartial(),
-                            stored.deliveryState(),
+                            stored.deliveryState().withExtensions(extensions.without(DeliveryRecord.APPLY_CODE)),
                             isPartial(snapshot),
                             null);
                 }
@@ -120,7 +126,22 @@ public record TypeStorage(
             }
         }
         return new Candidate(
-                slot, sequenceNr, Usability.UNUSABLE, null, DeliveryRecord.EMPTY, isPartial(snapshot), unreadField);
+                slot,
+                sequenceNr,
+                Usability.UNUSABLE,
+                false,
+                null,
+                DeliveryRecord.EMPTY,
+                isPartial(snapshot),
+                unreadField);
+    }
+
+    /** Adds the hash of this release's code to the delivery state of a new snapshot. */
+    DeliveryRecord addCodeTo(DeliveryRecord deliveryState) {
+        long hash = protocol.snapshotSchema().code().hash();
+        return deliveryState.withExtensions(deliveryState
+                .extensions()
+                .with(Extension.optional(DeliveryRecord.APPLY_CODE, out -> out.writeFixed64(hash))));
     }
 
     static boolean isPartial(SelectedSnapshot snapshot) {

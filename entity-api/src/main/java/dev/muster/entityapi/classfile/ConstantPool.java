@@ -46,8 +46,14 @@ public record ConstantPool(List<String> classes, List<Member> members, List<Stri
     }
 
     static @Nullable DataInputStream open(Class<?> type) throws IOException {
-        try (InputStream file = type.getResourceAsStream("/" + type.getName().replace('.', '/') + ".class")) {
-            return file == null ? null : new DataInputStream(new ByteArrayInputStream(file.readAllBytes()));
+        byte[] file = readFile(type, type.getName());
+        return file == null ? null : new DataInputStream(new ByteArrayInputStream(file));
+    }
+
+    /** Returns the class file with a binary name, from the loader of another class, or null if it has none. */
+    static byte @Nullable [] readFile(Class<?> neighbor, String name) throws IOException {
+        try (InputStream file = neighbor.getResourceAsStream("/" + name.replace('.', '/') + ".class")) {
+            return file == null ? null : file.readAllBytes();
         }
     }
 

@@ -84,7 +84,8 @@ public final class CollectionNotes {
 
     /** Adds the tag to the encoding of a state, if it needs one. */
     public static EncodedValue tag(EncodedValue encoded, Object state, JavaType type) {
-        String letters = state instanceof Record || !appliesTo(type, Scope.STATE) ? "" : describe(state, type, Scope.STATE);
+        String letters =
+                state instanceof Record || !appliesTo(type, Scope.STATE) ? "" : describe(state, type, Scope.STATE);
         if (letters.isEmpty()) {
             return encoded;
         }
@@ -216,7 +217,9 @@ public final class CollectionNotes {
 
     /** Converts a decoded value, as far as this release's type allows that without losing an entry. */
     static @Nullable Object restore(@Nullable Object value, JavaType type, String letters, @Nullable Object scope) {
-        String selected = scope == Scope.MESSAGE ? letters.replace('i', CollectionKinds.ORDINARY).replace('S', 's') : letters;
+        String selected = scope == Scope.MESSAGE
+                ? letters.replace('i', CollectionKinds.ORDINARY).replace('S', 's')
+                : letters;
         return restore(value, type, CollectionKinds.parse(selected));
     }
 
@@ -232,7 +235,8 @@ public final class CollectionNotes {
         }
         Object converted = isOpen(type) ? createEmpty(kinds.letter(), type) : null;
         Object restored = converted != null && BeanValues.refill(converted, value) ? converted : value;
-        boolean isUnmodifiable = (kinds.letter() == 'i' || kinds.letter() == 'S') && INTERFACES.contains(type.getRawClass());
+        boolean isUnmodifiable =
+                (kinds.letter() == 'i' || kinds.letter() == 'S') && INTERFACES.contains(type.getRawClass());
         return isUnmodifiable ? UnmodifiableCollections.of(restored) : restored;
     }
 
@@ -282,7 +286,9 @@ public final class CollectionNotes {
             this.unmodifiableNote = unmodifiableNoteOf(getName());
             Class<?> owner = getMember().getDeclaringClass();
             this.recordField = Arrays.stream(owner.getDeclaredFields())
-                    .filter(field -> owner.isRecord() && field.getName().equals(getMember().getName()) && field.trySetAccessible())
+                    .filter(field -> owner.isRecord()
+                            && field.getName().equals(getMember().getName())
+                            && field.trySetAccessible())
                     .findFirst()
                     .orElse(null);
         }
@@ -290,14 +296,20 @@ public final class CollectionNotes {
         @Override
         public void serializeAsField(Object owner, JsonGenerator out, SerializerProvider provider) throws Exception {
             Scope scope = provider.getAttribute(Scope.class) instanceof Scope selected ? selected : Scope.MESSAGE;
-            if (out instanceof CBORGenerator && (scope == Scope.STATE || (scope == Scope.MESSAGE && appliesToMessages))) {
+            if (out instanceof CBORGenerator
+                    && (scope == Scope.STATE || (scope == Scope.MESSAGE && appliesToMessages))) {
                 // A getter often returns an unmodifiable view or copy of a collection that its class modifies.
                 Object field = readField(owner, scope);
-                String letters = field == null ? describe(get(owner), getType(), Scope.MESSAGE) : describe(field, getType(), scope);
+                String letters = field == null
+                        ? describe(get(owner), getType(), Scope.MESSAGE)
+                        : describe(field, getType(), scope);
                 for (int start = 0; start < letters.length(); start += LETTERS_PER_KEY) {
                     String part = letters.substring(start, Math.min(letters.length(), start + LETTERS_PER_KEY));
-                    out.writeNullField(part.equals("i") && start == 0 ? unmodifiableNote : ReadabilityChecker.initialNoteOf(
-                            getName() + SEPARATOR + (start == 0 ? "" : start + ":") + part));
+                    out.writeNullField(
+                            part.equals("i") && start == 0
+                                    ? unmodifiableNote
+                                    : ReadabilityChecker.initialNoteOf(
+                                            getName() + SEPARATOR + (start == 0 ? "" : start + ":") + part));
                 }
             }
         }
@@ -307,7 +319,9 @@ public final class CollectionNotes {
                 return recordField == null || scope != Scope.STATE ? null : recordField.get(owner);
             }
             // A Kotlin class is encoded from its fields anyway.
-            return BeanClass.isBean(owner.getClass()) ? BeanClass.of(owner.getClass()).readField(owner, getName()) : get(owner);
+            return BeanClass.isBean(owner.getClass())
+                    ? BeanClass.of(owner.getClass()).readField(owner, getName())
+                    : get(owner);
         }
     }
 }

@@ -194,7 +194,8 @@ final class ConversionModule extends SimpleModule {
             }
         }
 
-        private void serializeConverted(Object value, JsonGenerator out, SerializerProvider provider) throws IOException {
+        private void serializeConverted(Object value, JsonGenerator out, SerializerProvider provider)
+                throws IOException {
             if (converter instanceof JsonNodeConverter && !(out instanceof CBORGenerator)) {
                 out.writeRawValue((String) value);
             } else if (WireNames.isSealedHierarchy(supportedType.getRawClass())) {

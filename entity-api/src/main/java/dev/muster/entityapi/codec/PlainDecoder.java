@@ -75,7 +75,8 @@ final class PlainDecoder {
     }
 
     @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
-    private record Property(byte[] key, Reader value, byte @Nullable [] unmodifiableNote, byte @Nullable [] expendableNote) {}
+    private record Property(
+            byte[] key, Reader value, byte @Nullable [] unmodifiableNote, byte @Nullable [] expendableNote) {}
 
     PlainDecoder(JavaType type) {
         this.root = of(type);
@@ -250,7 +251,9 @@ final class PlainDecoder {
             properties.add(new Property(
                     encodeKey(name),
                     of(declared),
-                    declared.isCollectionLikeType() || declared.isMapLikeType() ? encodeKey(CollectionNotes.unmodifiableNoteOf(name)) : null,
+                    declared.isCollectionLikeType() || declared.isMapLikeType()
+                            ? encodeKey(CollectionNotes.unmodifiableNoteOf(name))
+                            : null,
                     isExpendable ? encodeKey(ReadabilityChecker.initialNoteOf(name)) : null));
         }
         if (properties.stream().anyMatch(property -> property.value() == UNSUPPORTED)) {

@@ -178,7 +178,7 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
                                 arguments[index],
                                 components.get(index).resolveType(type),
                                 collectionNote.substring(separator + 1),
-context.getAttribute(CollectionNotes.Scope.class));
+                                context.getAttribute(CollectionNotes.Scope.class));
                     }
                 }
             }

@@ -111,6 +111,7 @@ public final class SchemaDescriber {
 
     private final Function<Class<?>, List<Component>> componentsOf;
     private final Set<Class<?>> foundInComponents = new HashSet<>();
+    private final Set<Class<?>> describedClasses = new HashSet<>();
     private final @Nullable Namesakes namesakes;
     private int recordDepth;
 
@@ -298,6 +299,11 @@ public final class SchemaDescriber {
         return explicitNames;
     }
 
+    /** Returns the classes that the described types consist of, at any depth. */
+    public Set<Class<?>> describedClasses() {
+        return describedClasses;
+    }
+
     public Set<Class<?>> classesWithDefaults() {
         return classesWithDefaults;
     }
@@ -375,6 +381,7 @@ public final class SchemaDescriber {
 
     private String describeType(JavaType type, String location) {
         Class<?> raw = describedClassOf(type);
+        describedClasses.add(raw);
         if (recordDepth > 0) {
             foundInComponents.add(raw);
         }

@@ -24,11 +24,15 @@ public record StateChange(Object before, Object changed) {
     }
 
     private static boolean isKept(@Nullable Object before, @Nullable Object changed, @Nullable Object after) {
-        if (before instanceof Optional<?> old && changed instanceof Optional<?> now && after instanceof Optional<?> next) {
+        if (before instanceof Optional<?> old
+                && changed instanceof Optional<?> now
+                && after instanceof Optional<?> next) {
             return isKept(old.orElse(null), now.orElse(null), next.orElse(null));
         } else if ((before == null || before == Absent.ENTRY) && isEmpty(changed)) {
             return true;
-        } else if (before instanceof Map<?, ?> old && changed instanceof Map<?, ?> now && after instanceof Map<?, ?> next) {
+        } else if (before instanceof Map<?, ?> old
+                && changed instanceof Map<?, ?> now
+                && after instanceof Map<?, ?> next) {
             return now.keySet().stream().allMatch(key -> isKept(get(old, key), get(now, key), get(next, key)))
                     && old.keySet().stream().allMatch(key -> now.containsKey(key) || !next.containsKey(key));
         }
@@ -36,7 +40,8 @@ public record StateChange(Object before, Object changed) {
         List<?> now = partsOf(changed, changed);
         List<?> next = partsOf(after, changed);
         if (old != null && now != null && next != null && old.size() == now.size() && now.size() == next.size()) {
-            return IntStream.range(0, now.size()).allMatch(index -> isKept(old.get(index), now.get(index), next.get(index)));
+            return IntStream.range(0, now.size())
+                    .allMatch(index -> isKept(old.get(index), now.get(index), next.get(index)));
         }
         return BeanValues.hasSameContent(changed, before) || BeanValues.hasSameContent(changed, after);
     }
@@ -46,7 +51,10 @@ public record StateChange(Object before, Object changed) {
         if (value instanceof List<?> list) {
             return new ArrayList<>(list);
         }
-        return value != null && sample != null && value.getClass() == sample.getClass() && RecordValues.isRecordLike(value)
+        return value != null
+                        && sample != null
+                        && value.getClass() == sample.getClass()
+                        && RecordValues.isRecordLike(value)
                 ? RecordValues.of(value)
                 : null;
     }

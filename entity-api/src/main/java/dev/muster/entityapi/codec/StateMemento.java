@@ -148,7 +148,10 @@ public final class StateMemento {
     @SuppressWarnings("unchecked") // A collection gets back only its own elements.
     private void visitContainer(Object container, @Nullable Link via, int depth) {
         if (container instanceof Map<?, ?> map) {
-            Entries copy = new Entries((Map<Object, Object>) map, map.keySet().toArray(), map.values().toArray());
+            Entries copy = new Entries(
+                    (Map<Object, Object>) map,
+                    map.keySet().toArray(),
+                    map.values().toArray());
             add(copy);
             visitAll(copy.keys(), via, depth);
             visitAll(copy.values(), via, depth);

@@ -554,7 +554,8 @@ public final class TypeCodec {
         try {
             return CollectionNotes.restoreTagged(objectReader.readValue(encoded.bytes()), type, encoded.bytes());
         } catch (IOException failure) {
-            if (failure.getCause() instanceof UnsupportedOperationException && objectReader.getAttributes().getAttribute(Scope.class) == null) {
+            if (failure.getCause() instanceof UnsupportedOperationException
+                    && objectReader.getAttributes().getAttribute(Scope.class) == null) {
                 // A constructor or a setter may change its argument before it makes an unmodifiable copy.
                 return decode(objectReader.withAttribute(Scope.class, Scope.MESSAGE), encoded);
             }

@@ -33,6 +33,7 @@ public final class RolloutGuard {
     private final CompletableFuture<Void> firstCall = new CompletableFuture<>();
     private volatile State state = NO_ROLLOUT;
     private volatile boolean hasOtherMembers;
+    private volatile boolean hasMembersWithOtherCode;
     private volatile boolean keepsRollback;
     private volatile @Nullable Long schemaReplacedNanos;
     private volatile List<OtherRelease> otherReleases = List.of();
@@ -135,6 +136,15 @@ public final class RolloutGuard {
     /** Sets whether a member runs another release. Without a store, its schemas are never known. */
     public void setHasOtherMembers(boolean isAnyMember) {
         hasOtherMembers = isAnyMember;
+    }
+
+    /** Returns whether a member may have another {@link ApplyCode}, and so needs snapshots of its own. */
+    public boolean hasMembersWithOtherCode() {
+        return hasMembersWithOtherCode;
+    }
+
+    public void setHasMembersWithOtherCode(boolean isAnyMember) {
+        hasMembersWithOtherCode = isAnyMember;
     }
 
     private boolean isUnrestricted() {

@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A snapshot caches the result of replaying events, so it is valid only if a replay would give the same result
  * today. That depends on the schema of the state and on the {@code applyVersion}. New snapshots carry a
  * {@linkplain #fingerprint fingerprint} of both. Snapshots from older versions of Muster have none, and are treated as
- * apply version 1.
+ * apply version 1. Of the snapshots that are usable by this table, recovery skips those of another {@link ApplyCode}
+ * as long as the events exist.
  *
  * <pre>
  * state version  apply version  fingerprint  components      usability
@@ -49,6 +50,7 @@ public final class SnapshotSchema {
     private final int applyVersion;
     private final String applyVersionPrefix;
     private final String fingerprint;
+    private final ApplyCode code;
 
     /** Whether recovery may use a snapshot. */
     public enum Usability {
@@ -65,9 +67,10 @@ public final class SnapshotSchema {
         MISSING
     }
 
-    SnapshotSchema(EntitySchema schema, VersionedCodec states, JavaType stateType, int applyVersion) {
+    SnapshotSchema(EntitySchema schema, VersionedCodec states, JavaType stateType, int applyVersion, ApplyCode code) {
         String entityTypeName = schema.typeName();
         this.states = states;
+        this.code = code;
         this.applyVersion = applyVersion;
         this.currentStateName = WireNames.versionedName(entityTypeName, WireNames.versionOf(stateType.getRawClass()));
         this.applyVersionPrefix = applyVersion + "-";
@@ -96,6 +99,10 @@ public final class SnapshotSchema {
 
     public int applyVersion() {
         return applyVersion;
+    }
+
+    public ApplyCode code() {
+        return code;
     }
 
     /** Returns a short string that identifies the apply version and the schema of the state. */

@@ -22,7 +22,6 @@ import dev.muster.entityapi.codec.SchemaDescriber;
 import dev.muster.entityapi.codec.StateStructure;
 import dev.muster.entityapi.codec.StateStructure.Use;
 import dev.muster.entityapi.codec.TypeCodec;
-import dev.muster.entityapi.codec.TypeCodec;
 import dev.muster.entityapi.codec.WireCodec;
 import dev.muster.entityapi.codec.WireNames;
 import dev.muster.entityapi.protocol.RequestTypes.RequestType;
@@ -147,7 +146,11 @@ public final class TypeProtocol {
                 .withNumbers(namesakes.toMarks(numbered));
         this.snapshotSchema = isEventSourced
                 ? new SnapshotSchema(
-                        schema, states, resolveStateType(EventSourcedEntity.class, entityClass), upcasts.applyVersion())
+                        schema,
+                        states,
+                        resolveStateType(EventSourcedEntity.class, entityClass),
+                        upcasts.applyVersion(),
+                        ApplyCode.of(entityClass, List.of(states, events), upcasts.hasApplyVersion()))
                 : null;
         this.explicitNames = Set.copyOf(describer.explicitNames());
         this.classesWithDefaults = List.copyOf(describer.classesWithDefaults());

@@ -14,7 +14,9 @@ public final class UpcastRegistry {
     private final Map<Class<?>, Function<Object, Object>> stateUpcasts = new LinkedHashMap<>();
     private final Map<Class<?>, RequestUpcast> requestUpcasts = new LinkedHashMap<>();
     private final Map<Class<?>, Downcast> requestDowncasts = new LinkedHashMap<>();
-    private int applyVersion = 1;
+
+    /** Is 0 unless the entity declares it. */
+    private int applyVersion;
 
     /** The downcasts of events and the state, keyed by the current class. */
     private final Map<Class<?>, Downcast> downcasts = new LinkedHashMap<>();
@@ -70,7 +72,11 @@ public final class UpcastRegistry {
     }
 
     int applyVersion() {
-        return applyVersion;
+        return Math.max(1, applyVersion);
+    }
+
+    boolean hasApplyVersion() {
+        return applyVersion > 0;
     }
 
     public void addEventUpcast(Class<?> legacy, Function<Object, Object> upcast) {

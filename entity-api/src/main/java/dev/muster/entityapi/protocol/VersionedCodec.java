@@ -13,10 +13,12 @@ import dev.muster.entityapi.codec.WireNames;
 import dev.muster.entityapi.schema.EntitySchema;
 import dev.muster.sharding.UnserializableMessage;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -98,6 +100,17 @@ final class VersionedCodec {
 
     /** Returns the protocol lines of the types that all versions contain, or only the current ones. */
     List<String> describeContents(boolean includesLegacy) {
+        return describeVersions(includesLegacy).comparableLines();
+    }
+
+    /** Returns the classes of all versions, and those that they contain. */
+    Set<Class<?>> classes() {
+        Set<Class<?>> classes = new HashSet<>(describeVersions(true).describedClasses());
+        byName.values().forEach(version -> classes.add(version.type().getRawClass()));
+        return classes;
+    }
+
+    private SchemaDescriber describeVersions(boolean includesLegacy) {
         SchemaDescriber describer = new SchemaDescriber(entityTypeName);
         byName.forEach((name, version) -> {
             String baseName = EntitySchema.stripVersion(name);
@@ -110,7 +123,7 @@ final class VersionedCodec {
                     ? describer.describeComponents(stored, name)
                     : describer.describe(stored, name);
         });
-        return describer.comparableLines();
+        return describer;
     }
 
     /** Decodes a stored value as its own version, with the {@link ChangeDetector}. No upcast runs. */
@@ -229,11 +242,11 @@ final class VersionedCodec {
         return kind.equals("event");
     }
 
-    private void add(String baseName, JavaType type, Function<JavaType, TypeCodec> encoder, Function<Object, Object> upcast) {
+    private void add(
+            String baseName, JavaType type, Function<JavaType, TypeCodec> encoder, Function<Object, Object> upcast) {
         JavaType stored = isForEvents() ? EventEnvelope.storedTypeOf(type) : type;
         String name = WireNames.versionedName(baseName, WireNames.versionOf(type.getRawClass()));
-        Version registered =
-                new Version(type, encoder.apply(stored), TypeCodec.of(stored, describe(name)), upcast);
+        Version registered = new Version(type, encoder.apply(stored), TypeCodec.of(stored, describe(name)), upcast);
         Version other = byName.putIfAbsent(name, registered);
         if (other != null && other.type().equals(type)) {
             throw new IllegalArgumentException(entityTypeName + " has an upcast for " + name + ", which is still its "

@@ -34,6 +34,7 @@ import dev.muster.runtime.store.NodeStore;
 import dev.muster.runtime.tls.PeerCertificates;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.ProtocolTable;
+import dev.muster.sharding.bridge.EntityTypeAccess;
 import dev.muster.sharding.bridge.ShardingConfig;
 import dev.muster.sharding.cluster.placement.TypeRoles;
 import dev.muster.sharding.cluster.release.MessageRoles;
@@ -104,6 +105,7 @@ public final class NodeConfig {
         SortedSet<String> roles = new TreeSet<>(settings.roles());
         roles.addAll(settings.hosting().roles());
         roles.add(ReleaseRoles.protocolRole(protocolHash));
+        EntityTypeAccess.applyCodeRoleOf(protocol).ifPresent(roles::add);
         roles.add(MessageRoles.limitRole(merged));
         roles.addAll(replicationRoles(merged));
         required.put(ROLES, List.copyOf(roles));

@@ -47,6 +47,7 @@ class HeldConsumersTest {
 
             public Cart(AtomicInteger erasingRuns) {
                 super(0L);
+                applyVersion(1); // It keeps the snapshots of the new release.
                 on(Pay.class, pay -> persist(new Paid(state() + 1)).thenDone());
                 on(Erase.class, erase -> {
                     erasingRuns.incrementAndGet();

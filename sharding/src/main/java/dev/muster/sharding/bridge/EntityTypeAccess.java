@@ -8,7 +8,9 @@ import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.Workflow;
+import dev.muster.sharding.cluster.release.ReleaseRoles;
 import dev.muster.workflows.runner.WorkflowDefinition;
+import java.util.Optional;
 
 /** Returns the implementations behind the API's objects. */
 public final class EntityTypeAccess {
@@ -17,6 +19,13 @@ public final class EntityTypeAccess {
     /** Throws {@link IllegalArgumentException} if the table has no type of this name. */
     public static TypeProtocol protocolOf(ProtocolTable table, String typeName) {
         return ((TypeProtocols) ApiAccess.get().protocolsOf(table)).get(typeName);
+    }
+
+    /** Returns the role that identifies the code of a table's event-sourced types; empty if it has none. */
+    public static Optional<String> applyCodeRoleOf(ProtocolTable table) {
+        return ((TypeProtocols) ApiAccess.get().protocolsOf(table))
+                .applyCodeHash()
+                .map(ReleaseRoles::applyCodeRole);
     }
 
     /** Creates an instance of the entity, and returns its behavior. */

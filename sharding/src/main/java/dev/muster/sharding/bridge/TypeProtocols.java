@@ -20,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -96,6 +97,14 @@ public final class TypeProtocols implements Protocols {
             throw new IllegalArgumentException("no entity type has the name [" + name + "]");
         }
         return protocol;
+    }
+
+    /** Combines the code hashes of the event-sourced types; empty if there is no such type. */
+    Optional<Long> applyCodeHash() {
+        return types.values().stream()
+                .filter(TypeProtocol::isEventSourced)
+                .map(type -> type.snapshotSchema().code().hash())
+                .reduce(Long::sum);
     }
 
     @Override

@@ -96,9 +96,11 @@ class UnmodifiableStateTest {
 
         assertThat(restarted).isEqualTo(state);
         assertThat(restarted.prices().keySet()).containsExactly("z", "a");
-        assertThat(modifiabilityOf(restarted.lines(), restarted.lines().get(0).tags(), restarted.codes(), restarted.prices()))
+        assertThat(modifiabilityOf(
+                        restarted.lines(), restarted.lines().get(0).tags(), restarted.codes(), restarted.prices()))
                 .containsOnly(false);
-        assertThat(modifiabilityOf(restarted.lines().get(1).tags(), restarted.log())).containsOnly(true);
+        assertThat(modifiabilityOf(restarted.lines().get(1).tags(), restarted.log()))
+                .containsOnly(true);
     }
 
     @Test
@@ -132,7 +134,8 @@ class UnmodifiableStateTest {
                         restarted.sorted(),
                         restarted.ranks()))
                 .containsOnly(false);
-        assertThat(modifiabilityOf(restarted.mixed().get("open"), restarted.mixed())).containsOnly(true);
+        assertThat(modifiabilityOf(restarted.mixed().get("open"), restarted.mixed()))
+                .containsOnly(true);
     }
 
     @Test
@@ -146,14 +149,16 @@ class UnmodifiableStateTest {
 
     @Test
     void a_constructor_may_change_its_argument_before_it_copies_it() {
-        assertThat(restart(new Sorting(new ArrayList<>(List.of("b", "a")))).items()).containsExactly("a", "b");
+        assertThat(restart(new Sorting(new ArrayList<>(List.of("b", "a")))).items())
+                .containsExactly("a", "b");
     }
 
     @Test
     void a_conversion_gets_modifiable_collections() {
         Converted restarted = restart(new Converted(new Pile<>(List.of(new Line(List.of("a"))))));
 
-        assertThat(modifiabilityOf(restarted.lines().items.get(0).tags(), restarted.lines().items)).containsOnly(true);
+        assertThat(modifiabilityOf(restarted.lines().items.get(0).tags(), restarted.lines().items))
+                .containsOnly(true);
     }
 
     @Test
@@ -185,7 +190,9 @@ class UnmodifiableStateTest {
     }
 
     private static List<Boolean> modifiabilityOf(Object... collections) {
-        return Arrays.stream(collections).map(UnmodifiableStateTest::isModifiable).toList();
+        return Arrays.stream(collections)
+                .map(UnmodifiableStateTest::isModifiable)
+                .toList();
     }
 
     /** Empties a modifiable collection. */

@@ -3,6 +3,7 @@ package dev.muster.sharding.cluster.release;
 import dev.muster.membership.log.OneLineLogger;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
@@ -42,6 +43,9 @@ final class ReleaseActor extends AbstractActorWithTimers {
      * state may lag behind them.
      */
     private final Map<UniqueAddress, String> otherReleaseHashes = new HashMap<>();
+
+    /** A release that changes only code has the same protocol hash, and needs no rollout. */
+    private final Set<UniqueAddress> membersWithOtherCode = new HashSet<>();
 
     private final ReleaseManager releaseManager;
     private final String protocolHash;
@@ -99,6 +103,7 @@ final class ReleaseActor extends AbstractActorWithTimers {
 
     private void onMemberRemoved(MemberRemoved event) {
         otherReleaseHashes.remove(event.member().uniqueAddress());
+        membersWithOtherCode.remove(event.member().uniqueAddress());
         boolean isOtherRelease = ReleaseRoles.isOtherRelease(event.member().getRoles(), protocolHash);
         if (isOtherRelease && event.previousStatus().equals(MemberStatus.down())) {
             tracker.onOtherMemberDied(System.nanoTime());
@@ -118,6 +123,9 @@ final class ReleaseActor extends AbstractActorWithTimers {
     }
 
     private void recordMember(Member member) {
+        if (ReleaseRoles.hasOtherApplyCode(member.getRoles(), cluster.getSelfRoles())) {
+            membersWithOtherCode.add(member.uniqueAddress());
+        }
         MemberStatus status = member.status();
         if (ReleaseRoles.isOtherRelease(member.getRoles(), protocolHash)
                 && (status.equals(MemberStatus.joining()) || status.equals(MemberStatus.up()))) {
@@ -166,6 +174,7 @@ final class ReleaseActor extends AbstractActorWithTimers {
 
     private void refreshRolloutState() {
         updateMemberReleases();
+        releaseManager.setHasMembersWithOtherCode(!membersWithOtherCode.isEmpty());
         boolean wasMixed = tracker.hasSeenOtherRelease();
         tracker.onMembersObserved(
                 !otherReleaseHashes.isEmpty() || !otherMembers.hashes().isEmpty(), System.nanoTime());

@@ -261,6 +261,10 @@ public final class ReleaseManager {
         }
     }
 
+    void setHasMembersWithOtherCode(boolean isAnyMember) {
+        protocols().forEach(type -> rollouts.apply(type.name()).setHasMembersWithOtherCode(isAnyMember));
+    }
+
     /** Marks a rollout as in progress for all types, because the other release may now write stored data. */
     void onOtherReleaseJoined() {
         for (TypeProtocol type : protocols()) {
