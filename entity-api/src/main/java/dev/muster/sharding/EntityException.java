@@ -14,7 +14,8 @@ import java.util.concurrent.CompletionStage;
  *   <li>{@link RequestRejected}: no effect, unless the request ran a workflow that was undone, or its idempotency
  *       key was used before.
  *   <li>{@link Overloaded}: no effect, unless the handler had deferred its reply. A queue was full.
- *   <li>{@link NotOwner}: no effect, unless the handler had deferred its reply. No node could run the request.
+ *   <li>{@link NotOwner}: no effect, unless the handler had deferred its reply, or this node's release could read only a
+ *       part of the reply. Otherwise, no node could run the request.
  *   <li>{@link RequestForgotten}: no effect now, but an earlier request with the same idempotency key may have run.
  *   <li>{@link UnserializableMessage}: no effect, unless only the reply could not be serialized.
  *   <li>{@link EntityFailed}: no effect, unless only the reply function failed after the write.

@@ -161,15 +161,24 @@ class SharedValuesTest {
     }
 
     @Test
-    void an_empty_list_in_a_cell_or_a_register_is_a_value() {
+    void an_empty_list_in_a_cell_or_a_register_is_no_value() {
         node.cells().get("list", Listing.class).set(new Listing(5, List.of()));
         node.cells().get("bean", ListingBean.class).set(new ListingBean(5, List.of()));
         node.registers().get("list", Element.of(Listing.class)).set(new Listing(5, List.of()));
 
-        assertThatThrownBy(node.cells().get("list", Old.class)::get).isInstanceOf(NotOwner.class);
-        assertThatThrownBy(node.cells().get("bean", Old.class)::get).isInstanceOf(NotOwner.class);
-        assertThatThrownBy(node.registers().get("list", Element.of(Old.class))::value)
-                .isInstanceOf(NotCaughtUp.class);
+        assertThat(node.cells().get("list", Old.class).get()).contains(new Old(5));
+        assertThat(node.cells().get("bean", Old.class).get()).contains(new Old(5));
+        assertThat(node.registers().get("list", Element.of(Old.class)).value()).contains(new Old(5));
+    }
+
+    @Test
+    void a_missing_list_is_empty_in_a_cell_and_keeps_the_identity_of_an_element() {
+        node.cells().get("earlier", Old.class).set(new Old(5));
+        node.sets().get("earlier", Element.of(Old.class)).add(new Old(5));
+
+        assertThat(node.cells().get("earlier", Listing.class).get()).contains(new Listing(5, List.of()));
+        assertThat(node.sets().get("earlier", Element.of(Listing.class)).values())
+                .containsExactly(new Listing(5, null));
     }
 
     @WireBean

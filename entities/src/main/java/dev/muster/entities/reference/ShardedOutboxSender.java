@@ -112,7 +112,7 @@ public final class ShardedOutboxSender implements OutboxSender {
         return receiver.typeContext()
                 .rollout()
                 .unreadValues()
-                .findInReply(message.to().id(), reply);
+                .findInReply(receiver.protocol(), message.to().id(), reply);
     }
 
     @Override

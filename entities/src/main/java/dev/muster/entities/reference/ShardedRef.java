@@ -72,8 +72,10 @@ public final class ShardedRef<E extends Entity<E>>
      * active on another node.
      */
     private final @Nullable EntityBehavior sender;
-    /** The encoding that asks and watches send instead of their argument; see {@link #sendingLegacy}. */
+    /** The encoding that asks and watches send instead of their argument; see {@link #forOutsideCaller}. */
     private final @Nullable EncodedValue fixedBody;
+
+    private final boolean isForOutsideCaller;
     /** Null if requests carry the context of the handler that sends them. */
     private final @Nullable RequestContext context;
 
@@ -88,7 +90,9 @@ public final class ShardedRef<E extends Entity<E>>
             String id,
             @Nullable EntityBehavior sender,
             @Nullable EncodedValue fixedBody,
-            @Nullable RequestContext context) {
+            @Nullable RequestContext context,
+            boolean isForOutsideCaller) {
+        this.isForOutsideCaller = isForOutsideCaller;
         this.context = context;
         this.contextOfCreator = sender == null || context != null ? null : ImplicitContext.ofCreator(sender);
         this.gateway = gateway;
@@ -100,24 +104,29 @@ public final class ShardedRef<E extends Entity<E>>
 
     /** Creates a reference for a caller that is not an entity. */
     public static <E extends Entity<E>> ShardedRef<E> forExternalCaller(EntityGateway gateway, String id) {
-        return new ShardedRef<>(gateway, id, null, null, null);
+        return new ShardedRef<>(gateway, id, null, null, null, false);
     }
 
     /** Creates a reference for use by the entity {@code sender}, which may defer its outgoing messages. */
     public static <E extends Entity<E>> ShardedRef<E> forEntitySender(
             EntityGateway gateway, String id, EntityBehavior sender) {
-        return new ShardedRef<>(gateway, id, sender, null, null);
+        return new ShardedRef<>(gateway, id, sender, null, null, false);
     }
 
     @Override
-    public EntityRef<E> sendingLegacy(EncodedValue legacy) {
-        return new ShardedRef<>(gateway, id, sender, legacy, context);
+    public EntityRef<E> forOutsideCaller(@Nullable EncodedValue legacy) {
+        return new ShardedRef<>(gateway, id, sender, legacy, context, true);
     }
 
     @Override
     public EntityRef<E> withContext(RequestContext newContext) {
         return new ShardedRef<>(
-                gateway, id, sender, fixedBody, Objects.requireNonNull(newContext, "the context must not be null"));
+                gateway,
+                id,
+                sender,
+                fixedBody,
+                Objects.requireNonNull(newContext, "the context must not be null"),
+                isForOutsideCaller);
     }
 
     /** Locks, topics and Muster's other own entities are shared, so they do not get the context of whoever uses them. */
@@ -254,7 +263,7 @@ public final class ShardedRef<E extends Entity<E>>
         EncodedValue encoded = fixedBody == null
                 ? gateway.typeContext().encodeRequest(query)
                 : gateway.typeContext().requireFits(query, fixedBody);
-        return Feeds.watch(this, encoded, query.getClass(), contextToSend());
+        return Feeds.watch(this, encoded, query.getClass(), contextToSend(), isForOutsideCaller);
     }
 
     /**
@@ -317,7 +326,7 @@ public final class ShardedRef<E extends Entity<E>>
     /** Returns a reference whose asks send a request as it is now, even if the caller changes it later. */
     ShardedRef<E> withFixedBody(Request<E, ?> request) {
         return fixedBody == null && gateway.typeContext().toLocalPayload(request) instanceof EncodedValue body
-                ? new ShardedRef<>(gateway, id, sender, body, context)
+                ? new ShardedRef<>(gateway, id, sender, body, context, isForOutsideCaller)
                 : this;
     }
 
@@ -407,6 +416,7 @@ public final class ShardedRef<E extends Entity<E>>
         }
         PendingAsk<R> pending = gateway.asks().newAsk(gateway, id, request.getClass(), timeout, activity);
         pending.setLaterAttemptsMillis(laterAttemptsMillis);
+        pending.setForOutsideCaller(isForOutsideCaller);
         RequestDelivery delivery = type.toDelivery(id, payload, pending, key, trace)
                 .withPurpose(purpose)
                 .withContext(ofCall)

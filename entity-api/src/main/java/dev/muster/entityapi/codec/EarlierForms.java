@@ -7,14 +7,12 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the {@link CanonicalEncoding}s that a value may have had before a release added components to its classes.
  *
- * <p>The canonical encoding omits an empty component, but no collection, and nothing that a constructor or a default fills in. This
+ * <p>The canonical encoding omits an empty component, but not one that a constructor or a Kotlin default fills in. This
  * class asks the decoder which components can be left out without changing the value, and tries each combination of
  * them. That is slow, so it is only for a value whose own encoding has not matched.
  */
@@ -32,19 +30,8 @@ public final class EarlierForms {
         JsonNode tree = WireCodec.readTree(canonical.bytes());
         Set<List<String>> paths = new LinkedHashSet<>();
         collectPaths(tree, List.of(), Math.min(MAX_PATHS, MAX_DECODED_BYTES / canonical.size()), paths);
-        if (anyMatch(
-                tree, paths, test, omitted -> decodesTo(codec, codec::decodeCanonical, tree, omitted, canonical))) {
-            return true;
-        }
-        // An empty collection may be one that the decoder has filled in. Only the ordinary encoding tells it from null.
-        JsonNode ordinary = WireCodec.readTree(codec.encode(value).bytes());
-        return anyMatch(tree, paths, test, omitted -> decodesTo(codec, codec::decode, ordinary, omitted, canonical));
-    }
-
-    private static boolean anyMatch(
-            JsonNode tree, Set<List<String>> paths, Predicate<Cbor> test, Predicate<List<List<String>>> isFilledIn) {
         List<List<String>> defaulted = paths.stream()
-                .filter(path -> isFilledIn.test(List.of(path)))
+                .filter(path -> decodesTo(codec, without(tree, List.of(path)), canonical))
                 .limit(MAX_DEFAULTED_PATHS)
                 .toList();
 
@@ -55,7 +42,8 @@ public final class EarlierForms {
                     omitted.add(defaulted.get(index));
                 }
             }
-            if (test.test(without(tree, omitted)) && (omitted.size() < 2 || isFilledIn.test(omitted))) {
+            Cbor form = without(tree, omitted);
+            if (test.test(form) && (omitted.size() < 2 || decodesTo(codec, form, canonical))) {
                 return true;
             }
         }
@@ -101,14 +89,9 @@ public final class EarlierForms {
         }
     }
 
-    private static boolean decodesTo(
-            TypeCodec codec,
-            Function<Cbor, @Nullable Object> decoder,
-            JsonNode tree,
-            List<List<String>> omitted,
-            Cbor canonical) {
+    private static boolean decodesTo(TypeCodec codec, Cbor form, Cbor canonical) {
         try {
-            Object decoded = decoder.apply(without(tree, omitted));
+            Object decoded = codec.decodeCanonical(form);
             return decoded != null && CanonicalEncoding.encode(codec, decoded).equals(canonical);
         } catch (Throwable required) { // Constructors are user code, and may reject a missing component.
             return false;

@@ -452,8 +452,7 @@ public final class TypeCodec {
     }
 
     /** Is like {@link #decode} for the {@link CanonicalEncoding}, in which a missing collection is null. */
-    @Nullable
-    Object decodeCanonical(Cbor encoded) {
+    public @Nullable Object decodeCanonical(Cbor encoded) {
         return decode(readerFor(Mode.CANONICAL), encoded);
     }
 

@@ -1,6 +1,7 @@
 package dev.muster.entityapi.protocol;
 
 import com.fasterxml.jackson.databind.JavaType;
+import dev.muster.entityapi.codec.Cbor;
 import dev.muster.entityapi.codec.Component;
 import dev.muster.entityapi.codec.EncodedValue;
 import dev.muster.entityapi.codec.ReleaseMismatchException;
@@ -13,11 +14,14 @@ import dev.muster.entityapi.protocol.UpcastRegistry.RequestUpcast;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.Workflow;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -36,6 +40,11 @@ public final class RequestTypes {
     private final Map<String, RequestType> byName = new HashMap<>();
     private final Map<Class<?>, RequestType> byClass = new HashMap<>();
     private final Map<Class<?>, Downcast> downcasts = new HashMap<>();
+
+    /** The records that the requests can contain. A caller could write one of them back after getting it in a reply. */
+    private final Set<Class<?>> writableRecords = new HashSet<>();
+
+    private final Set<Class<?>> withWritableReply = new HashSet<>();
 
     /**
      * One version of a request, with the codecs for the request and its reply.
@@ -119,6 +128,30 @@ public final class RequestTypes {
                     + "; declare upcastRequest(...) for the reverse conversion, too");
         }
         downcasts.put(current, downcast);
+    }
+
+    /**
+     * Finds the replies that share a record with a request, once all requests have been added. The built-in requests of a
+     * workflow do not count, because none of them replaces a stored plan.
+     */
+    void findWritableReplies() {
+        byName.values().stream()
+                .map(RequestType::request)
+                .filter(codec -> codec.type().getRawClass().getDeclaringClass() != Workflow.class)
+                .forEach(codec -> writableRecords.addAll(codec.findRecordClasses()));
+        byClass.values().stream()
+                .filter(request ->
+                        !Collections.disjoint(writableRecords, request.reply().findRecordClasses()))
+                .forEach(request -> withWritableReply.add(request.type()));
+    }
+
+    boolean canContain(Class<?> record) {
+        return writableRecords.contains(record);
+    }
+
+    /** Encodes a reply. One that could be written back shows its caller which of its components have values. */
+    Cbor encodeReply(Class<?> request, @Nullable Object reply, boolean isStored) {
+        return getByClass(request).reply().encodeReply(reply, withWritableReply.contains(request), isStored);
     }
 
     /** Downcasts a request and encodes the result; returns null if the request has no downcast. */

@@ -121,6 +121,7 @@ public final class TypeProtocol {
             addTypes(entityClass, handledRequests, upcasts, describer);
             return name;
         });
+        requests.findWritableReplies();
         this.downcasts = Map.copyOf(upcasts.downcasts());
         downcasts.forEach((current, downcast) -> {
             if (!(current == DurableEntity.class ? states : events).canDecode(downcast.legacy())) {
@@ -335,13 +336,20 @@ public final class TypeProtocol {
     /** Tests the canonical encodings that decode to a request, which may still be encoded. See {@link EarlierForms}. */
     public boolean anyEarlierFormMatches(Object request, Predicate<EncodedValue> test) {
         try {
-            Object decoded = request instanceof EncodedValue encoded ? decodeRequest(encoded) : request;
+            Object decoded = request instanceof EncodedValue encoded ? decodeAsFingerprinted(encoded) : request;
             RequestType type = requests.getByClass(decoded.getClass());
             return EarlierForms.anyMatch(
                     type.request(), decoded, form -> test.test(new EncodedValue(type.name(), form)));
         } catch (Throwable unreadable) { // Constructors and accessors are user code.
             return false;
         }
+    }
+
+    /** A fingerprint tells an empty collection from a missing one, so this does not fill one in. */
+    private Object decodeAsFingerprinted(EncodedValue encoded) {
+        Object whole = decodeRequest(encoded);
+        RequestType type = requests.getByWireName(encoded);
+        return type.upcast() == null ? Objects.requireNonNull(type.request().decodeCanonical(encoded.cbor())) : whole;
     }
 
     public EncodedValue encodeRequest(Object request) {
@@ -460,23 +468,28 @@ public final class TypeProtocol {
     }
 
     public Cbor encodeReply(Class<?> request, @Nullable Object reply) {
-        return encodeReplyWith(request, codec -> codec.encode(reply));
+        return encodeReply(request, reply, false);
     }
 
     /** Encodes a reply that is stored for a repeated request, and must be read back whole. */
     public Cbor encodeStoredReply(Class<?> request, @Nullable Object reply) {
-        return encodeReplyWith(request, codec -> codec.encodeForStorage(reply));
+        return encodeReply(request, reply, true);
     }
 
-    private Cbor encodeReplyWith(Class<?> request, Function<TypeCodec, Cbor> encoder) {
+    private Cbor encodeReply(Class<?> request, @Nullable Object reply, boolean isStored) {
         try {
-            return encoder.apply(requests.getByClass(request).reply());
+            return requests.encodeReply(request, reply, isStored);
         } catch (UnserializableMessage unserializable) {
             throw unserializable;
         } catch (Throwable thrown) { // Accessors are user code, and Jackson does not wrap an Error.
             throw new UnserializableMessage(
                     "the reply to " + WireNames.displayName(request) + " cannot be encoded: " + thrown, thrown);
         }
+    }
+
+    /** Returns whether a request can contain a record of this class, with which a caller could replace a stored one. */
+    boolean canSend(Class<?> record) {
+        return requests.canContain(record);
     }
 
     public Decoded decodeReply(Class<?> request, Cbor reply) {

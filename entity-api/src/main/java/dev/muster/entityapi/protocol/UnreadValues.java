@@ -3,9 +3,14 @@ package dev.muster.entityapi.protocol;
 import dev.muster.entityapi.codec.Decoded;
 import dev.muster.entityapi.codec.EncodedValue;
 import dev.muster.entityapi.codec.ReleaseMismatchException;
+import dev.muster.entityapi.codec.WireNames;
 import dev.muster.entityapi.schema.ComponentHistory;
 import dev.muster.entityapi.schema.UnreadComponent;
 import dev.muster.entityapi.schema.Waiver;
+import dev.muster.sharding.EntityException;
+import dev.muster.sharding.FailureReason;
+import dev.muster.sharding.NotOwner;
+import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.UnserializableMessage;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -133,12 +138,53 @@ public final class UnreadValues {
                 && !isWaived(component, entityId);
     }
 
+    /**
+     * Returns the value of a reply to the application's code on this node.
+     *
+     * @throws NotOwner if the caller could erase a value by writing the reply back; {@link #isPartialReply} recognizes it
+     * @throws UnserializableMessage if a part was read as another value
+     */
+    public Object requireWholeReply(TypeProtocol protocol, String entityId, Class<?> request, Decoded reply) {
+        Optional<UnreadComponent> unread = noteRefusal(findInWritableRecord(protocol, entityId, reply));
+        if (unread.isEmpty()) {
+            return reply.valueUnlessChanged();
+        }
+        String text = protocol.name() + " [" + entityId + "] executed " + WireNames.displayName(request)
+                + ", but the reply has a value in the component " + unread.get().name() + " of "
+                + unread.get().recordName() + ", which this release lacks and would erase by sending that record back;"
+                + " retry on the release that has the component";
+        boolean isQuery = protocol.queryNames().contains(WireNames.nameOf(request));
+        EntityException refusal = EntityException.of(
+                FailureReason.UNAVAILABLE, isQuery ? RequestOutcome.NOT_APPLIED : RequestOutcome.APPLIED, text);
+        refusal.initCause(new ReleaseMismatchException(text));
+        throw refusal;
+    }
+
+    /** Returns whether an ask has failed in {@link #requireWholeReply}, as each retry from this node would. */
+    public static boolean isPartialReply(Throwable failure) {
+        return failure instanceof NotOwner && failure.getCause() instanceof ReleaseMismatchException;
+    }
+
+    /** Such a reply has marks and notes, so this needs no schema, which a node that hosts nothing does not have. */
+    private Optional<UnreadComponent> findInWritableRecord(TypeProtocol protocol, String entityId, Decoded reply) {
+        return reply.ignored().isEmpty()
+                ? Optional.empty()
+                : reply.findIgnored(ignored -> ignored.hasValue()
+                        && protocol.canSend(ignored.owner())
+                        && !protocol.schema().declaresDropOf(ignored.component())
+                        && !isWaived(ignored.component(), entityId));
+    }
+
     /** Does the same as {@link #find} for the stored reply of an entity to an outbox message. */
-    public Optional<UnreadComponent> findInReply(String entityId, Decoded reply) {
+    public Optional<UnreadComponent> findInReply(TypeProtocol protocol, String entityId, Decoded reply) {
         return noteRefusal(reply.findIgnored(ignored -> history.newerInReplies().contains(ignored.component())
                         && hasValue(ignored)
                         && !isWaived(ignored.component(), entityId)))
-                .or(() -> findNewerField(entityId, reply));
+                .or(() -> findNewerField(entityId, reply))
+                // The history lacks the components that a rollback or a removal is taking away.
+                .or(() -> isRolloutInProgress.getAsBoolean()
+                        ? noteRefusal(findInWritableRecord(protocol, entityId, reply))
+                        : Optional.empty());
     }
 
     /** Consumers recognize the start of the text, also in the reports of other nodes. */

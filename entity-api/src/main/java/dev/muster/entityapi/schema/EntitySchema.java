@@ -9,12 +9,14 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -361,6 +363,32 @@ public final class EntitySchema {
         };
     }
 
+    /** Returns the {@linkplain SchemaType#key keys} of the selected requests, and of all types that they can contain. */
+    Set<String> findTypesInRequests(Predicate<String> isSelected) {
+        Set<String> keys = new HashSet<>();
+        for (String name : readableRequestNames()) {
+            if (isSelected.test(name)) {
+                Objects.requireNonNull(findReadableRequest(name))
+                        .components()
+                        .values()
+                        .forEach(type -> collectKeys(type, keys));
+                keys.add(stripVersion(name));
+            }
+        }
+        return keys;
+    }
+
+    private void collectKeys(SchemaType type, Set<String> keys) {
+        type.arguments().forEach(argument -> collectKeys(argument, keys));
+        if (keys.add(type.key())) {
+            recordVariants(type.key()).forEach(record -> record.values().forEach(part -> collectKeys(part, keys)));
+            if (isSealed(type.key())) {
+                choiceVariants(type.key())
+                        .forEach(names -> names.forEach(name -> collectKeys(subtypeOf(type, name), keys)));
+            }
+        }
+    }
+
     private void collectReachableTypes(SchemaType type, SortedSet<String> reachable) {
         type.arguments().forEach(argument -> collectReachableTypes(argument, reachable));
         if (reachable.add(type.name())) {
@@ -475,6 +503,13 @@ public final class EntitySchema {
         return declaredChanges.stream()
                 .anyMatch(change -> change.recordName().equals(component.recordName())
                         && change.dropped().contains(component.name()));
+    }
+
+    /** Returns whether a record of this release declares a component as expendable, or confirms that it is new. */
+    boolean declaresAdditionOf(String recordName, String name) {
+        return declaredChanges.stream()
+                .anyMatch(change -> change.recordName().equals(recordName)
+                        && (change.expendable().contains(name) || change.added().contains(name)));
     }
 
     /** Returns the components that this release lets other releases ignore. */

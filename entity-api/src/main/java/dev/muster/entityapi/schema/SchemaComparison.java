@@ -46,6 +46,11 @@ public final class SchemaComparison {
     private final List<ComponentChange> componentChanges = new ArrayList<>();
 
     private final Overlap overlap = new Overlap(new TreeSet<>(), new TreeSet<>(), new TreeSet<>());
+    /** The keys of the reader's types in which a component that it lacks makes a reply fail. */
+    private Set<String> writableTypes = Set.of();
+
+    private final Set<UnreadComponent> unreadInWritableTypes = new TreeSet<>();
+
     /** Selects the types of a schema that the current value can contain. */
     private UnaryOperator<EntitySchema> typesInValue = UnaryOperator.identity();
 
@@ -333,6 +338,20 @@ public final class SchemaComparison {
         forEachCommonRequest((name, written, read) ->
                 compareTypes(new Location("the reply to " + name, REQUEST_REMEDY), written.reply(), read.reply()));
         return likelyIncompatibilities();
+    }
+
+    /**
+     * Returns the components of replies whose values make a caller on the reader's release fail, because it could erase
+     * them by sending their record back. Those that either release has declared are left out.
+     *
+     * @param canWriteBack tests whether the request with a name can replace stored data
+     */
+    public List<UnreadComponent> findUnreadInWritableReplies(Predicate<String> canWriteBack) {
+        writableTypes = reader.findTypesInRequests(canWriteBack);
+        compareReplies();
+        return unreadInWritableTypes.stream()
+                .filter(component -> !reader.declaresDropOf(component))
+                .toList();
     }
 
     /**
@@ -678,6 +697,11 @@ public final class SchemaComparison {
         SortedSet<String> fromNames = constantsOrSubtypes(writer, written);
         SortedSet<String> toNames = constantsOrSubtypes(reader, read);
         if (from != null && to != null) {
+            if (writableTypes.contains(read.key())) {
+                from.keySet().stream()
+                        .filter(name -> !to.containsKey(name) && !writer.declaresAdditionOf(written.name(), name))
+                        .forEach(name -> unreadInWritableTypes.add(new UnreadComponent("", read.name(), name)));
+            }
             compareComponents(location.record(written), read.name(), from, to);
         } else if (fromNames != null && toNames != null) {
             compareChoices(location, written, read, fromNames, toNames);

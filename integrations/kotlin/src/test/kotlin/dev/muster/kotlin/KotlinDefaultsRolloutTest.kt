@@ -5,6 +5,7 @@ import dev.muster.sharding.Request
 import dev.muster.sharding.Wire
 import dev.muster.entityapi.codec.InitialValues
 import dev.muster.entityapi.codec.ReleaseMismatchException
+import dev.muster.entityapi.codec.TypeCodec
 import dev.muster.entityapi.protocol.RolloutGuard
 import dev.muster.entityapi.protocol.TypeProtocol
 import dev.muster.entityapi.protocol.UpcastRegistry
@@ -78,6 +79,37 @@ class KotlinDefaultsRolloutTest {
         }
 
         assertThat(values).containsExactly("plan", "newsletter")
+    }
+
+    data class Bare(val name: String)
+
+    data class Tagged(
+        val name: String,
+        val tags: List<String>,
+        val aliases: List<String>?,
+        val limits: Map<String, Int> = emptyMap(),
+        val roles: Set<String> = setOf("reader"),
+    )
+
+    @JvmRecord
+    data class TaggedRecord(val name: String, val tags: List<String>, val aliases: List<String>?)
+
+    @Test
+    fun a_missing_collection_is_empty_unless_it_is_nullable_or_has_a_default() {
+        val stored = TypeCodec.of(Bare::class.java).encode(Bare("ann"))
+
+        assertThat(TypeCodec.of(Tagged::class.java).decode(stored)).isEqualTo(Tagged("ann", emptyList(), null))
+        assertThat(TypeCodec.of(TaggedRecord::class.java).decode(stored)).isEqualTo(TaggedRecord("ann", emptyList(), null))
+    }
+
+    @Test
+    fun an_empty_collection_is_a_value_only_if_a_missing_one_would_differ() {
+        val empty = Tagged("ann", emptyList(), emptyList(), emptyMap(), emptySet())
+
+        val decoded = TypeCodec.of(Bare::class.java).read("", TypeCodec.of(Tagged::class.java).encodeForStorage(empty))
+
+        assertThat(decoded.ignored().filter { it.hasValue() }.map { it.component().name() })
+            .containsExactly("aliases", "roles")
     }
 
     data class Visit(

@@ -300,7 +300,7 @@ public final class ApiDispatcher implements AutoCloseable {
         if (json.length > MAX_UNMEASURED_BODY_BYTES) {
             requireFitsInMessage(operation, request);
         }
-        EntityRef<E> receiver = OutsideCalls.keepingVersion(entity, operation.json(), json);
+        EntityRef<E> receiver = OutsideCalls.referenceFor(entity, operation.json(), json);
         resize(charge, json.length + cost.decodedBytes());
         ApiCall apiCall =
                 new ApiCall(node, caller, operation.type(), target.id(), RequestJson.bodyOf(request), target.isWatch());

@@ -39,9 +39,9 @@ public final class OutsideCalls {
      * Returns the reference through which to send or watch the request in {@code json}. A legacy version is forwarded
      * as it came, and upcast by the entity's owner. During a rollout, the owner may support only that version.
      */
-    public static <E extends Entity<E>> EntityRef<E> keepingVersion(
+    public static <E extends Entity<E>> EntityRef<E> referenceFor(
             EntityRef<E> entity, RequestJson version, byte[] json) {
-        return version.isLegacy() ? targetOf(entity).sendingLegacy(version.encodeLegacy(json)) : entity;
+        return targetOf(entity).forOutsideCaller(version.isLegacy() ? version.encodeLegacy(json) : null);
     }
 
     /** Like {@link EntityRef#ask(Request, Duration)}. The ask has a span only if {@code parent} is not null. */

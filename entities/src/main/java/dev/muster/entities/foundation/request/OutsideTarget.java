@@ -16,8 +16,12 @@ import org.jspecify.annotations.Nullable;
 public interface OutsideTarget<E extends Entity<E>> {
     TypeProtocol protocol();
 
-    /** Returns a reference for one ask or watch, which sends {@code legacy} in place of the request it is upcast to. */
-    EntityRef<E> sendingLegacy(EncodedValue legacy);
+    /**
+     * Returns a reference for one ask or watch of the HTTP API. Its replies may lack the components of another release.
+     *
+     * @param legacy if not null, is sent in place of the request that it is upcast to
+     */
+    EntityRef<E> forOutsideCaller(@Nullable EncodedValue legacy);
 
     /**
      * Sends a request as {@code ask} does, or as {@code once} does if there is a key.

@@ -65,6 +65,9 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
     private volatile int chargedBytes;
     private int laterAttemptsMillis;
 
+    /** Whether the reply is passed on to a caller of the HTTP API. It is set before the request is sent. */
+    private boolean isForOutsideCaller;
+
     private volatile @Nullable Rejection rejection;
 
     /** What follows the request's wait on this node, or null if it is not waiting. */
@@ -274,6 +277,11 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
     /** Sets how much longer the caller keeps retrying after this attempt. Must be called before the request is sent. */
     public void setLaterAttemptsMillis(int millis) {
         laterAttemptsMillis = millis;
+    }
+
+    /** Lets the reply lack components of another release. Must be called before the request is sent. */
+    public void setForOutsideCaller(boolean isOutside) {
+        isForOutsideCaller = isOutside;
     }
 
     /**
@@ -528,7 +536,15 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
                 return reply;
             }
             Decoded decoded = target.protocol().decodeReply(requestClass, reply);
-            return isForOutbox() ? decoded : decoded.valueUnlessChanged();
+            if (isForOutbox()) {
+                return decoded;
+            }
+            return isForOutsideCaller || decoded.ignored().isEmpty()
+                    ? decoded.valueUnlessChanged()
+                    : asks.protocols()
+                            .rollout(target.protocol().name())
+                            .unreadValues()
+                            .requireWholeReply(target.protocol(), entityId, requestClass, decoded);
         } finally {
             if (holdsTurn) { // The caller's callbacks may block, so they must not run in the turn.
                 asks.largeReplies().onDecoded(reply.size());
@@ -546,6 +562,9 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
         Object value;
         try {
             value = decode(reply, holdsTurn);
+        } catch (NotOwner partial) {
+            fail(partial);
+            return;
         } catch (UnserializableMessage malformed) {
             EntityException undecodable = EntityException.of(
                     FailureReason.UNSERIALIZABLE,

@@ -2,6 +2,7 @@ package dev.muster.entities.foundation.request;
 
 import dev.muster.entities.foundation.observation.ObservedActivity;
 import dev.muster.entities.foundation.threads.Platform;
+import dev.muster.entityapi.protocol.UnreadValues;
 import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.FailureReason;
@@ -301,12 +302,14 @@ public final class RetryingAsk<R> extends CallOrder.Member {
     }
 
     private static boolean coversEarlierAttempts(Throwable failure) {
-        return failure instanceof EntityException typed && RequestFailure.coversEarlierAttempts(typed.reason());
+        return UnreadValues.isPartialReply(failure)
+                || (failure instanceof EntityException typed && RequestFailure.coversEarlierAttempts(typed.reason()));
     }
 
     /** An overtaken request is not retried, because it would arrive out of order. */
     private static boolean isRetryable(Throwable failure) {
         return failure instanceof EntityException typed
+                && !UnreadValues.isPartialReply(failure)
                 && switch (typed.reason()) {
                     case TIMEOUT, WRITE_FAILED, UNAVAILABLE, OVERLOADED -> true;
                     default -> false;

@@ -21,14 +21,35 @@ import org.jspecify.annotations.Nullable;
 public final class Feeds {
     private Feeds() {}
 
-    /** Returns the publisher of the replies to an encoded query, whose reply type must be {@code R}. */
+    /**
+     * Returns the publisher of the replies to an encoded query, whose reply type must be {@code R}.
+     *
+     * @param isForOutsideCaller whether a reply may lack the components of another release
+     */
     @SuppressWarnings("unchecked") // The protocol decodes a reply as the type that its request declares.
     public static <R> LivePublisher<R> watch(
-            PollTarget target, EncodedValue query, Class<?> queryClass, RequestContext context) {
+            PollTarget target,
+            EncodedValue query,
+            Class<?> queryClass,
+            RequestContext context,
+            boolean isForOutsideCaller) {
+        // The two kinds of subscribers decode differently, so they must not share a feed.
+        Class<?> valueType = isForOutsideCaller ? Object.class : queryClass;
         Subscriptions.Source source =
-                new Subscriptions.Source(Subscriptions.Kind.WATCH, target.entityName(), query, queryClass, context);
-        Function<Cbor, R> decoder = reply -> (R) Objects.requireNonNull(
-                target.protocol().decodeReply(queryClass, reply).valueUnlessChanged());
+                new Subscriptions.Source(Subscriptions.Kind.WATCH, target.entityName(), query, valueType, context);
+        Function<Cbor, R> decoder = reply -> {
+            Decoded decoded = target.protocol().decodeReply(queryClass, reply);
+            return (R) Objects.requireNonNull(
+                    isForOutsideCaller
+                            ? decoded.valueUnlessChanged()
+                            : target.rollout()
+                                    .unreadValues()
+                                    .requireWholeReply(
+                                            target.protocol(),
+                                            target.entityName().id(),
+                                            queryClass,
+                                            decoded));
+        };
         return new Watch<>(target, source, decoder);
     }
 

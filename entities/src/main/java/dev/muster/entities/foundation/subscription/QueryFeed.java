@@ -6,6 +6,7 @@ import dev.muster.entities.foundation.request.WatchKey;
 import dev.muster.entities.foundation.watch.LiveMemory;
 import dev.muster.entities.foundation.watch.PollResult;
 import dev.muster.entityapi.codec.Cbor;
+import dev.muster.sharding.NotOwner;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -48,7 +49,12 @@ final class QueryFeed<R> extends SharedFeed<R> {
         if (reply == null && !hasRoomForFirstReply(encoded.size())) {
             return () -> fail(registry().refuseWithoutRoom(entity()));
         }
-        R decoded = decoder.apply(encoded);
+        R decoded;
+        try {
+            decoded = decoder.apply(encoded);
+        } catch (NotOwner partial) { // No further poll from this node could succeed, but one from another release can.
+            return () -> fail(partial);
+        }
         boolean isChanged = !decoded.equals(reply);
         return () -> {
             hash = result.upTo();

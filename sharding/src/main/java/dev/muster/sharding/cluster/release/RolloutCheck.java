@@ -6,6 +6,7 @@ import dev.muster.entityapi.schema.EntitySchema;
 import dev.muster.entityapi.schema.Incompatibility;
 import dev.muster.entityapi.schema.ProtobufSchema;
 import dev.muster.entityapi.schema.SchemaComparison;
+import dev.muster.entityapi.schema.UnreadComponent;
 import dev.muster.workflows.runner.WorkflowType;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -20,6 +21,9 @@ import java.util.stream.Stream;
 /** Checks whether a cluster can be moved from one release to another, one node at a time. */
 public final class RolloutCheck {
     private static final String DELETED_EVENTS = ": it deletes old events, and ";
+
+    /** Starts the names of the requests that every workflow has. None of them replaces a stored plan. */
+    private static final String BUILT_IN_REQUEST = "Workflow.";
 
     private RolloutCheck() {}
 
@@ -57,6 +61,7 @@ public final class RolloutCheck {
                         .filter(incompatibility -> incompatibility.severity() == Incompatibility.Severity.ALL_VALUES)
                         .forEach(incompatibilities::add);
                 incompatibilities.forEach(incompatibility -> problems.add(protocol.name() + ": " + incompatibility));
+                problems.addAll(findPartialReplies(previous, protocol.schema()));
                 if (deletesEvents.test(protocol.name())) {
                     findLostSnapshots(protocol, previous, false)
                             .forEach(loss -> problems.add(protocol.name() + DELETED_EVENTS + loss));
@@ -64,6 +69,33 @@ public final class RolloutCheck {
             }
         }
         return List.copyOf(problems);
+    }
+
+    /** Returns one message for each component whose values would make the callers of one release fail during the rollout. */
+    private static List<String> findPartialReplies(EntitySchema previous, EntitySchema current) {
+        List<String> problems = new ArrayList<>();
+        for (UnreadComponent added : findUnreadInReplies(current, previous)) {
+            problems.add(describePartialReply(current, added, "the previous")
+                    + "if they may erase it, write @Wire(expendable = \"" + added.name() + "\") on "
+                    + added.recordName()
+                    + "; to accept these failures during the rollout, write @Wire(\"" + added.name() + "\") before it");
+        }
+        for (UnreadComponent removed : findUnreadInReplies(previous, current)) {
+            problems.add(
+                    describePartialReply(current, removed, "this") + "to give up its values, " + removed.dropRemedy());
+        }
+        return problems;
+    }
+
+    private static List<UnreadComponent> findUnreadInReplies(EntitySchema writer, EntitySchema reader) {
+        return new SchemaComparison(writer, reader, name -> true)
+                .findUnreadInWritableReplies(request -> !request.startsWith(BUILT_IN_REQUEST));
+    }
+
+    private static String describePartialReply(EntitySchema type, UnreadComponent component, String release) {
+        return type.typeName() + ": callers on " + release + " release fail if a reply has a value in the component "
+                + component.name() + " of " + component.recordName()
+                + ", because they lack it and can send that record back; ";
     }
 
     /**

@@ -6,12 +6,14 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.entities.entity.EntityTypeContext;
 import dev.muster.entities.storage.StoredEvent;
+import dev.muster.entityapi.codec.Decoded;
 import dev.muster.entityapi.codec.ReleaseMismatchException;
 import dev.muster.entityapi.protocol.DeletionHold;
 import dev.muster.entityapi.protocol.TypeProtocol;
 import dev.muster.entityapi.schema.DataRisk;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.EntityType;
+import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.bridge.CommittedStates;
@@ -42,6 +44,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.SelectedSnapshot;
@@ -51,7 +54,8 @@ import org.apache.pekko.persistence.SelectedSnapshot;
  * value must reach recovery, a view and a consumer unchanged. A release or a write may be refused instead, and a reader
  * may wait unless its release derives from all that have served. Handlers also replace records, and no reader may find
  * a value that the last write of its record did not have. Neither retention nor an erasure may delete an event that the
- * consumer has had to wait for.
+ * consumer has had to wait for. An empty collection that a release lacks stops nothing, and a caller on the other release
+ * loses nothing by writing back a reply.
  */
 final class DrawnHistory implements AutoCloseable {
     private static final Config CONFIG = ConfigFactory.defaultReference();
@@ -64,6 +68,7 @@ final class DrawnHistory implements AutoCloseable {
     private final RandomGenerator replacements;
     private final RandomGenerator deletions;
     private final RandomGenerator crashes;
+    private final RandomGenerator writeBacks;
     private final Storage storage;
     private final Release hotfix;
     private final List<Release> releases = new ArrayList<>();
@@ -87,6 +92,10 @@ final class DrawnHistory implements AutoCloseable {
 
     private boolean isConsumerHeld;
     private boolean hasForked;
+
+    /** Whether the releases that have served differ only in added components, which alone can then stop an entity. */
+    private boolean hasOnlyAdditions = true;
+
     private Release settled;
     private Release running;
     private Release other;
@@ -100,6 +109,7 @@ final class DrawnHistory implements AutoCloseable {
         this.replacements = new SplittableRandom(seed).split();
         this.deletions = new SplittableRandom(~seed).split();
         this.crashes = new SplittableRandom(seed).split().split();
+        this.writeBacks = new SplittableRandom(~seed).split().split();
         this.storage = lineage.storage;
         this.counts = counts;
         compiled.subList(0, DrawnLineage.RELEASES)
@@ -166,6 +176,7 @@ final class DrawnHistory implements AutoCloseable {
         }
         count(change);
         hasForked |= change.equals(DrawnLineage.FORKING_HOTFIX);
+        hasOnlyAdditions &= change.equals("add") || change.startsWith(DrawnLineage.HOTFIX);
         newestServed = Math.max(newestServed, next.index);
         givenUp.addAll(next.compiled.edition().removed());
         for (int move = stopsAll ? 0 : random.nextInt(1, 3); move > 0; move--) {
@@ -216,6 +227,11 @@ final class DrawnHistory implements AutoCloseable {
         for (String key : List.copyOf(acknowledged.keySet())) {
             if (replacements.nextInt(4) == 0) {
                 replace(key);
+            }
+        }
+        for (String key : List.copyOf(acknowledged.keySet())) {
+            if (other != null && storage != Storage.WORKFLOW && writeBacks.nextInt(8) == 0) {
+                writeBack(key);
             }
         }
         if (other != null && deletions.nextInt(4) == 0) {
@@ -299,6 +315,79 @@ final class DrawnHistory implements AutoCloseable {
         requireSame(value, valueOf(received), Reader.HANDLER, key + " in the handler");
     }
 
+    /** A caller on the other release gets a record and puts it back, which must not change what is acknowledged. */
+    private void writeBack(String key) {
+        trace.append("\n    write back ").append(key);
+        Object get = running.compiled.newRequest("Get");
+        Object all = ask(idOf(key), get).orElse(null);
+        if (all == null) {
+            return;
+        }
+        TypeProtocol caller = other.context.protocol();
+        Class<?> callersGet = other.compiled.newRequest("Get").getClass();
+        Object request;
+        try {
+            Decoded reply =
+                    caller.decodeReply(callersGet, running.compiled.protocol().encodeReply(get.getClass(), all));
+            Map<?, ?> read = (Map<?, ?>)
+                    other.context.rollout().unreadValues().requireWholeReply(caller, idOf(key), callersGet, reply);
+            request = running.compiled
+                    .protocol()
+                    .decodeRequest(caller.encodeSentRequest(
+                            other.compiled.newRequest("Add", key + "#" + eventValues.size(), read.get(key))));
+        } catch (NotOwner partial) {
+            require(mayLackValueOf(other, idOf(key)), "a caller is refused a reply that it can read whole");
+            count("refused partial reply");
+            return;
+        } catch (ReleaseMismatchException | UnserializableMessage otherType) {
+            count("refused write-back");
+            return;
+        }
+        Object received = valueOf(DrawnValue.componentOf(request, 1));
+        requireSame(acknowledged.get(key), received, Reader.HANDLER, key + " after its write-back");
+        if (ask(idOf(key), request).isPresent()) {
+            count(
+                    lacksEmptyCollection(other, acknowledged.get(key))
+                            ? "write-back without an empty collection"
+                            : "write-back");
+            acknowledge(
+                    key,
+                    (String) DrawnValue.componentOf(request, 0),
+                    withReservedFields(received, acknowledged.get(key)));
+        }
+    }
+
+    /** Returns false if a release is known to lack nothing but null and empty collections in all writes of an entity. */
+    private boolean mayLackValueOf(Release release, String id) {
+        return !hasOnlyAdditions
+                || eventValues.entrySet().stream()
+                        .filter(write -> idOf(write.getKey()).equals(id))
+                        .flatMap(write -> findLacked(release, write.getValue()))
+                        .anyMatch(part -> !isEmptyCollection(part));
+    }
+
+    private static boolean lacksEmptyCollection(Release release, Object value) {
+        return findLacked(release, value).anyMatch(DrawnHistory::isEmptyCollection);
+    }
+
+    /** Returns the components of a value that are not null, and that a release lacks. */
+    private static Stream<Object> findLacked(Release release, Object value) {
+        if (!(value instanceof Parts parts)) {
+            return Stream.empty();
+        }
+        Set<String> known = release.compiled
+                .edition()
+                .root()
+                .parts()
+                .flatMap(type -> type.fields().stream())
+                .map(field -> "" + field.id())
+                .collect(Collectors.toSet());
+        return parts.byKey().entrySet().stream()
+                .flatMap(part -> parts.recordId() == 0 || known.contains(part.getKey())
+                        ? findLacked(release, part.getValue())
+                        : Stream.ofNullable(part.getValue()));
+    }
+
     private void crashAfter(int steps) {
         cluster.submit(steps == 0 ? cluster::restartAll : () -> crashAfter(steps - 1));
     }
@@ -379,10 +468,13 @@ final class DrawnHistory implements AutoCloseable {
             Map<?, ?> all = (Map<?, ?>)
                     ask(idOf(key), running.compiled.newRequest("Get")).orElse(null);
             if (all == null) {
-                require(mayLackStoredData(), "the entity does not start");
+                require(mayLackStoredData() && mayLackValueOf(running, idOf(key)), "the entity does not start");
                 count("stopped entity");
             } else {
                 requireSame(acknowledged.get(key), valueOf(all.get(key)), Reader.STORED, key + " in the entity");
+                if (lacksEmptyCollection(running, acknowledged.get(key))) {
+                    count("ignored empty collection");
+                }
             }
         }
         readView(key);

@@ -10,6 +10,8 @@ import dev.muster.sharding.TestProtocols;
 import dev.muster.sharding.cluster.release.DrawnType.Field;
 import dev.muster.sharding.cluster.release.DrawnType.Kind;
 import java.io.IOException;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
@@ -116,6 +118,9 @@ public final class DrawnLineage {
                 public static Object start(ROOT value) { return Store.start(new Plan(value, 0)); }
             }
             """;
+
+    @Retention(RetentionPolicy.RUNTIME)
+    public @interface Nullable {}
 
     public record Box<T>(T content) {}
 

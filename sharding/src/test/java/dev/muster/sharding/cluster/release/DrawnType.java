@@ -1,5 +1,6 @@
 package dev.muster.sharding.cluster.release;
 
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -54,6 +55,16 @@ record DrawnType(Kind kind, int id, String name, List<Field> fields, List<String
     record Field(int id, String name, String wireName, DrawnType type) {
         Field withType(DrawnType other) {
             return new Field(id, name, wireName, other);
+        }
+
+        /** The id decides, so that a collection is nullable in each release or in none. */
+        boolean isNullableCollection() {
+            return id % 3 == 0
+                    && EnumSet.of(Kind.LIST, Kind.SET, Kind.ARRAY, Kind.MAP).contains(type.kind());
+        }
+
+        String nullability() {
+            return isNullableCollection() ? "@DrawnLineage.Nullable " : "";
         }
     }
 
@@ -149,6 +160,7 @@ record DrawnType(Kind kind, int id, String name, List<Field> fields, List<String
                 .map(field -> kind == Kind.ENUM
                         ? field.name()
                         : (field.wireName().equals(field.name()) ? "" : "@Wire(\"" + field.wireName() + "\") ")
+                                + field.nullability()
                                 + field.type().toJava(prefix)
                                 + (kind == Kind.RECORD ? " " + field.name() : ""))
                 .collect(Collectors.joining(", "));
@@ -190,7 +202,7 @@ record DrawnType(Kind kind, int id, String name, List<Field> fields, List<String
     """.replace("TYPE", field.type().toJava(prefix))
                 .replace("NAME", field.name())
                 .replace("WIRE", field.wireName())
-                .replace("HIDING", drawHiding(field)));
+                .replace("HIDING", field.nullability() + drawHiding(field)));
         return properties
                 + (fields.isEmpty() ? "" : name + "() {} ")
                 + declareCommonMembers(

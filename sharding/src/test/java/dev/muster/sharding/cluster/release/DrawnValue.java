@@ -46,7 +46,7 @@ record DrawnValue(ClassLoader loader, String prefix) {
      * The components of a record by their ids, or the elements of a container by their index or key.
      *
      * @param recordId 0 for a container
-     * @param isOptional whether it is the content of an optional
+     * @param isOptional whether it is the content of an optional, or a nullable collection
      */
     record Parts(int recordId, Map<String, Object> byKey, boolean isOptional) {}
 
@@ -197,8 +197,7 @@ record DrawnValue(ClassLoader loader, String prefix) {
                 return object.equals(OptionalLong.empty()) ? null : new Leaf(textOf(object), type.isPrimitive());
             }
             case OPTIONAL -> {
-                Object content = fromObject(type.content(), ((Optional<?>) object).orElse(null));
-                return content instanceof Parts plain ? new Parts(plain.recordId(), plain.byKey(), true) : content;
+                return asOptional(fromObject(type.content(), ((Optional<?>) object).orElse(null)));
             }
             case MESSAGE -> {
                 return DrawnProtobuf.fromMessage(type, (Message) object);
@@ -207,9 +206,10 @@ record DrawnValue(ClassLoader loader, String prefix) {
                 return fromObject(memberOf(type, member -> classOf(member).isInstance(object)), object);
             }
             case RECORD ->
-                type.fields()
-                        .forEach(field -> parts.put(
-                                "" + field.id(), fromObject(field.type(), componentOf(object, parts.size()))));
+                type.fields().forEach(field -> {
+                    Object part = fromObject(field.type(), componentOf(object, parts.size()));
+                    parts.put("" + field.id(), field.isNullableCollection() ? asOptional(part) : part);
+                });
             case MAP ->
                 ((Map<?, ?>) object).forEach((key, part) -> parts.put("" + key, fromObject(type.content(), part)));
             case BOX -> parts.put("0", fromObject(type.content(), componentOf(object, 0)));
@@ -218,6 +218,10 @@ record DrawnValue(ClassLoader loader, String prefix) {
                         .forEach(part -> parts.put("" + parts.size(), fromObject(type.content(), part)));
         }
         return new Parts(type.id(), parts, false);
+    }
+
+    private static Object asOptional(Object content) {
+        return content instanceof Parts plain ? new Parts(plain.recordId(), plain.byKey(), true) : content;
     }
 
     static String textOf(Object scalar) {
