@@ -1068,6 +1068,12 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
         return !isIdle() && current != null && current.behavior().sideEffects().isUserCodeRunning();
     }
 
+    /** Returns whether the entity's state is being copied for its code. Thread safe; the result may be stale. */
+    public boolean isCopyingState() {
+        EntityInstance current = instance;
+        return current != null && current.behavior().isCopyingState();
+    }
+
     /** Returns whether the entity is reading or writing its data. Thread safe; the result may be stale. */
     public boolean isWaitingForStore() {
         return lifecycle().isWaitingForStore() && !isWaitingForMemory();

@@ -10,6 +10,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
@@ -32,9 +33,13 @@ public final class WorkProfile {
     /** The mean number of a type's requests in each stage. */
     public record Load(String type, double queued, double inHandler, double inStore) {}
 
-    /** The mean time of a type's requests in each stage. If fewer have arrived than were in progress, it is a lower bound. */
+    /**
+     * The mean time of a type's requests in each stage. If fewer have arrived than were in progress, it is a lower bound.
+     *
+     * @param copyMillis the part of {@code handlerMillis} that copies and compares a mutable state
+     */
     public record OfType(
-            String type, double perSecond, double queuedMillis, double handlerMillis, double storeMillis) {}
+            String type, double perSecond, double queuedMillis, double handlerMillis, double copyMillis, double storeMillis) {}
 
     /** The mean number of an entity's queued requests, and the shares of the time in its code and in the store. */
     public record OfEntity(String type, String id, double queued, double handlerPercent, double storePercent) {
@@ -48,6 +53,7 @@ public final class WorkProfile {
     private static final class Sums {
         private long queued;
         private long inHandler;
+        private long inCopy;
         private long inStore;
 
         void add(int queuedNow, boolean isInHandler, boolean isInStore) {
@@ -118,6 +124,7 @@ public final class WorkProfile {
                 boolean isInStore = !isInHandler && entity.isWaitingForStore();
                 if (queued > 0 || isInHandler || isInStore) {
                     ofType.add(queued, isInHandler, isInStore);
+                    ofType.inCopy += isInHandler && entity.isCopyingState() ? 1 : 0;
                     sumsOf(entity).add(queued, isInHandler, isInStore);
                 }
             }
@@ -173,6 +180,7 @@ public final class WorkProfile {
                 round(arrived / seconds),
                 round(load.queued() * millis),
                 round(load.inHandler() * millis),
+                round(mean(Objects.requireNonNull(byType.get(load.type())).inCopy) * millis),
                 round(load.inStore() * millis));
     }
 
