@@ -27,6 +27,9 @@ public interface ProcessType {
     /** Returns whether the request with a wire name starts a process. */
     boolean isStart(String requestName);
 
+    /** Returns whether every process has the request with a wire name. None of these replaces stored data. */
+    boolean isBuiltIn(String requestName);
+
     /** Returns whether the request with a wire name only reads the process's status, or waits for it. */
     boolean isQuery(String requestName);
 

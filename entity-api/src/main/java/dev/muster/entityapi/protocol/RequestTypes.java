@@ -14,7 +14,6 @@ import dev.muster.entityapi.protocol.UpcastRegistry.RequestUpcast;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.UnserializableMessage;
-import dev.muster.sharding.Workflow;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -28,6 +27,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -131,14 +131,14 @@ public final class RequestTypes {
     }
 
     /**
-     * Finds the replies that share a record with a request, once all requests have been added. The built-in requests of a
-     * workflow do not count, because none of them replaces a stored plan.
+     * Finds the replies that share a record with a request, once all requests have been added.
+     *
+     * @param canWriteBack tests whether the request with a name can replace stored data
      */
-    void findWritableReplies() {
+    void findWritableReplies(Predicate<String> canWriteBack) {
         byName.values().stream()
-                .map(RequestType::request)
-                .filter(codec -> codec.type().getRawClass().getDeclaringClass() != Workflow.class)
-                .forEach(codec -> writableRecords.addAll(codec.findRecordClasses()));
+                .filter(type -> canWriteBack.test(type.name()))
+                .forEach(type -> writableRecords.addAll(type.request().findRecordClasses()));
         byClass.values().stream()
                 .filter(request ->
                         !Collections.disjoint(writableRecords, request.reply().findRecordClasses()))

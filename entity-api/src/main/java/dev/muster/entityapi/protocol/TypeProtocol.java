@@ -121,7 +121,7 @@ public final class TypeProtocol {
             addTypes(entityClass, handledRequests, upcasts, describer);
             return name;
         });
-        requests.findWritableReplies();
+        requests.findWritableReplies(this::canWriteBack);
         this.downcasts = Map.copyOf(upcasts.downcasts());
         downcasts.forEach((current, downcast) -> {
             if (!(current == DurableEntity.class ? states : events).canDecode(downcast.legacy())) {
@@ -485,6 +485,11 @@ public final class TypeProtocol {
             throw new UnserializableMessage(
                     "the reply to " + WireNames.displayName(request) + " cannot be encoded: " + thrown, thrown);
         }
+    }
+
+    /** Returns whether the request with a wire name could replace stored data with a part of a reply. */
+    public boolean canWriteBack(String requestName) {
+        return process == null || !process.isBuiltIn(requestName);
     }
 
     /** Returns whether a request can contain a record of this class, with which a caller could replace a stored one. */

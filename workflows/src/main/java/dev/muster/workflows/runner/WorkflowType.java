@@ -111,6 +111,11 @@ public final class WorkflowType implements ProcessType {
     }
 
     @Override
+    public boolean isBuiltIn(String requestName) {
+        return requestName.startsWith("Workflow.");
+    }
+
+    @Override
     public boolean ownsReminder(String name) {
         return name.startsWith(REMINDER_PREFIX) || name.equals(LEGACY_TOMBSTONE_REMINDER);
     }

@@ -22,9 +22,6 @@ import java.util.stream.Stream;
 public final class RolloutCheck {
     private static final String DELETED_EVENTS = ": it deletes old events, and ";
 
-    /** Starts the names of the requests that every workflow has. None of them replaces a stored plan. */
-    private static final String BUILT_IN_REQUEST = "Workflow.";
-
     private RolloutCheck() {}
 
     /**
@@ -61,7 +58,7 @@ public final class RolloutCheck {
                         .filter(incompatibility -> incompatibility.severity() == Incompatibility.Severity.ALL_VALUES)
                         .forEach(incompatibilities::add);
                 incompatibilities.forEach(incompatibility -> problems.add(protocol.name() + ": " + incompatibility));
-                problems.addAll(findPartialReplies(previous, protocol.schema()));
+                problems.addAll(findPartialReplies(previous, protocol));
                 if (deletesEvents.test(protocol.name())) {
                     findLostSnapshots(protocol, previous, false)
                             .forEach(loss -> problems.add(protocol.name() + DELETED_EVENTS + loss));
@@ -72,24 +69,25 @@ public final class RolloutCheck {
     }
 
     /** Returns one message for each component whose values would make the callers of one release fail during the rollout. */
-    private static List<String> findPartialReplies(EntitySchema previous, EntitySchema current) {
+    private static List<String> findPartialReplies(EntitySchema previous, TypeProtocol protocol) {
+        EntitySchema current = protocol.schema();
         List<String> problems = new ArrayList<>();
-        for (UnreadComponent added : findUnreadInReplies(current, previous)) {
+        for (UnreadComponent added : findUnreadInReplies(current, previous, protocol)) {
             problems.add(describePartialReply(current, added, "the previous")
                     + "if they may erase it, write @Wire(expendable = \"" + added.name() + "\") on "
                     + added.recordName()
                     + "; to accept these failures during the rollout, write @Wire(\"" + added.name() + "\") before it");
         }
-        for (UnreadComponent removed : findUnreadInReplies(previous, current)) {
+        for (UnreadComponent removed : findUnreadInReplies(previous, current, protocol)) {
             problems.add(
                     describePartialReply(current, removed, "this") + "to give up its values, " + removed.dropRemedy());
         }
         return problems;
     }
 
-    private static List<UnreadComponent> findUnreadInReplies(EntitySchema writer, EntitySchema reader) {
-        return new SchemaComparison(writer, reader, name -> true)
-                .findUnreadInWritableReplies(request -> !request.startsWith(BUILT_IN_REQUEST));
+    private static List<UnreadComponent> findUnreadInReplies(
+            EntitySchema writer, EntitySchema reader, TypeProtocol protocol) {
+        return new SchemaComparison(writer, reader, name -> true).findUnreadInWritableReplies(protocol::canWriteBack);
     }
 
     private static String describePartialReply(EntitySchema type, UnreadComponent component, String release) {
