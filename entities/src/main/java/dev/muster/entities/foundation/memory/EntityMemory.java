@@ -280,7 +280,7 @@ public final class EntityMemory implements Extension {
 
         private volatile int estimateCount;
 
-        /** What was left when the evictions of this type had last come to an end. */
+        /** What was left when the evictions of this type last ended without having made enough room. */
         private volatile long leftBytes;
 
         private final GrowthLimit growthLimit = new GrowthLimit();
@@ -331,7 +331,11 @@ public final class EntityMemory implements Extension {
 
         private void updatePinnedBytes() {
             long bytes = ownBytes.get();
-            leftBytes = ownLeavingBytes.get() == 0 ? bytes : pinnedBytes();
+            if (EntityMemory.this.stayingBytes() <= evictionBytes && bytes <= growthLimitBytes) {
+                leftBytes = 0;
+            } else {
+                leftBytes = ownLeavingBytes.get() == 0 ? bytes : pinnedBytes();
+            }
         }
 
         private long fewBytes() {

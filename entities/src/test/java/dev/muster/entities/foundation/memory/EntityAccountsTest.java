@@ -91,6 +91,17 @@ class EntityAccountsTest {
     }
 
     @Test
+    void a_stored_type_is_not_refused_before_its_entities_have_been_asked_to_leave() {
+        EntityMemory.Account documents = memory.open(bytes -> {}, true);
+        hold(documents, 30 * PERCENT);
+        memory.tick(System.nanoTime());
+
+        memory.assumeHeap(HEAP_BYTES / 10);
+
+        assertThat(documents.isFull()).isFalse();
+    }
+
+    @Test
     void a_stored_type_is_refused_if_none_of_its_entities_can_leave() {
         EntityMemory.Account watched = memory.open(bytes -> {}, true);
 
