@@ -1,4 +1,4 @@
-/** Reads what a compiled class refers to. */
+/** Reads the files of compiled classes. */
 @Internal
 @NullMarked
 package dev.muster.entityapi.classfile;

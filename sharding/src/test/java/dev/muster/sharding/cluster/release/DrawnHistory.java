@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.entities.entity.EntityTypeContext;
+import dev.muster.entities.storage.EntityGenerations;
 import dev.muster.entities.storage.StoredEvent;
 import dev.muster.entityapi.codec.Decoded;
 import dev.muster.entityapi.codec.ReleaseMismatchException;
@@ -55,7 +56,8 @@ import org.apache.pekko.persistence.SelectedSnapshot;
  * may wait unless its release derives from all that have served. Handlers also replace records, and no reader may find
  * a value that the last write of its record did not have. Neither retention nor an erasure may delete an event that the
  * consumer has had to wait for. An empty collection that a release lacks stops nothing, and a caller on the other release
- * loses nothing by writing back a reply.
+ * loses nothing by writing back a reply. As long as an entity has all its events, its state is the one that the running
+ * release computes from them.
  */
 final class DrawnHistory implements AutoCloseable {
     private static final Config CONFIG = ConfigFactory.defaultReference();
@@ -85,6 +87,10 @@ final class DrawnHistory implements AutoCloseable {
     private final Map<String, Object> eventValues = new HashMap<>();
 
     private final Map<String, Long> consumerOffsets = new HashMap<>();
+
+    /** The weight of the release that last wrote to each entity while that had a snapshot. */
+    private final Map<String, Long> snapshotWeights = new HashMap<>();
+
     private final Set<String> givenUp = new HashSet<>();
     private final List<Object> firstVersionValues = new ArrayList<>();
     /** The entries that were unread while the consumer was waiting or catching up, until it gets them. */
@@ -252,6 +258,7 @@ final class DrawnHistory implements AutoCloseable {
         trace.append("\n    erase ").append(id);
         if (ask(id, running.compiled.newRequest("Erase")).isPresent()) {
             count("erasure");
+            snapshotWeights.remove(id);
             acknowledged.keySet().removeIf(key -> idOf(key).equals(id));
         } else {
             require(
@@ -442,6 +449,9 @@ final class DrawnHistory implements AutoCloseable {
 
     private void acknowledge(String key, String eventKey, Object value) {
         acknowledged.put(key, value);
+        if (store.readLatestSnapshot("Store|" + idOf(key)).isPresent()) {
+            snapshotWeights.put(idOf(key), running.compiled.weight());
+        }
         noteWrite(eventKey, value);
     }
 
@@ -472,6 +482,9 @@ final class DrawnHistory implements AutoCloseable {
                 count("stopped entity");
             } else {
                 requireSame(acknowledged.get(key), valueOf(all.get(key)), Reader.STORED, key + " in the entity");
+                List<?> weighed = (List<?>)
+                        ask(idOf(key), running.compiled.newRequest("Weigh")).orElseThrow();
+                requireOneApply(idOf(key), (Long) weighed.get(0), (Long) weighed.get(1), "the entity");
                 if (lacksEmptyCollection(running, acknowledged.get(key))) {
                     count("ignored empty collection");
                 }
@@ -497,7 +510,37 @@ final class DrawnHistory implements AutoCloseable {
                 ? DrawnValue.componentOf(workflow.plan(), 0)
                 : ((Map<?, ?>) DrawnValue.componentOf(state, 0)).get(key);
         requireSame(acknowledged.get(key), valueOf(row), Reader.STORED, key + " in the view");
+        if (storage != Storage.WORKFLOW) {
+            requireOneApply(
+                    idOf(key),
+                    (Long) DrawnValue.componentOf(state, 1),
+                    (Long) DrawnValue.componentOf(state, 2),
+                    "the view");
+        }
         return valueOf(row);
+    }
+
+    /** Checks that the running release has applied all events of a state, unless some of them have been deleted. */
+    private void requireOneApply(String id, long events, long weight, String reader) {
+        long ownWeight = running.compiled.weight();
+        if (storage == Storage.EVENTS || (storage == Storage.TRIMMED_EVENTS && hasAllEvents(id))) {
+            require(
+                    weight == events * ownWeight,
+                    reader + " has the weight " + weight + " for " + events + " events of " + ownWeight);
+            if (snapshotWeights.getOrDefault(id, ownWeight) != ownWeight) {
+                boolean isVersioned =
+                        context().protocol().snapshotSchema().code().isVersioned();
+                count((isVersioned ? "raised applyVersion in " : "changed apply in ") + reader);
+            }
+        } else if (storage == Storage.TRIMMED_EVENTS && weight != events * ownWeight) {
+            count("changed apply without events in " + reader);
+        }
+    }
+
+    private boolean hasAllEvents(String id) {
+        List<Long> numbers = new ArrayList<>();
+        store.replay("Store|" + id, 1, Long.MAX_VALUE, entry -> numbers.add(entry.sequenceNr()));
+        return !numbers.isEmpty() && numbers.get(0) == EntityGenerations.generationStart(numbers.get(0)) + 1;
     }
 
     /** Passes each new event once, and returns false if the consumer has to wait. */

@@ -58,26 +58,28 @@ public final class DrawnLineage {
                 public record Erase() implements Request<Store, Void> {}
                 public record Quote(MIRROR mirrorFIXED) implements Request<Store, Void> {}
                 public record Add(String key, ROOT value) implements Request<Store, Void> {}
-                VERSION public record State(Map<String, ROOT> allCOUNT_TYPE) {
+                public record Weigh() implements Request<Store, List<Long>> {}
+                VERSION public record State(Map<String, ROOT> all, long events, long weightCOUNT_TYPE) {
                     State with(String key, ROOT value) {
                         Map<String, ROOT> next = new TreeMap<>(all);
                         next.put(key.split("#")[0], value);
-                        return new State(nextCOUNT_NEXT);
+                        return new State(next, events + 1, weight + WEIGHTCOUNT_NEXT);
                     }
                 }
-                //V2 public record OldState(Map<String, LEGACY> all) {}
+                //V2 public record OldState(Map<String, LEGACY> all, long events, long weight) {}
                 //V2 @Wire("Added") public record OldAdded(String key, LEGACY value) {}
                 public static java.util.function.UnaryOperator<Object> upcast;
                 //V2 static State convert(OldState old) {
                 //V2     Map<String, ROOT> all = new TreeMap<>();
                 //V2     old.all().forEach((key, value) -> all.put(key, (ROOT) upcast.apply(value)));
-                //V2     return new State(allCOUNT_ZERO);
+                //V2     return new State(all, old.events(), old.weight()COUNT_ZERO);
                 //V2 }
                 ENTITY
             }
             """;
     private static final String HANDLERS = """
             on(Get.class, get -> reply(state().all()));
+            on(Weigh.class, weigh -> reply(List.of(state().events(), state().weight())));
             on(Quote.class, quote -> done());
             on(Erase.class, erase -> forget().thenDone());
             //V2 upcastState(OldState.class, SELF::convert);
@@ -86,10 +88,10 @@ public final class DrawnLineage {
             VERSION public record Added(String key, ROOT value) {}
             public static class Store extends EventSourcedEntity<Store, State, Added> {
                 public Store() {
-                    super(new State(Map.of()COUNT_ZERO));
+                    super(new State(Map.of(), 0, 0COUNT_ZERO));
                     on(Add.class, add -> persist(new Added(add.key(), add.value())).thenDone());
                     //V2 upcast(OldAdded.class, old -> new Added(old.key(), (ROOT) upcast.apply(old.value())));
-                    applyVersion(APPLY);
+                    APPLY
                     HANDLERS
                 }
                 protected State apply(State state, Added added) { return state.with(added.key(), added.value()); }
@@ -98,7 +100,7 @@ public final class DrawnLineage {
     private static final String DURABLE = """
             public static class Store extends DurableEntity<Store, State> {
                 public Store() {
-                    super(new State(Map.of()COUNT_ZERO));
+                    super(new State(Map.of(), 0, 0COUNT_ZERO));
                     on(Add.class, add -> save(state().with(add.key(), add.value())).thenDone());
                     HANDLERS
                 }
@@ -151,8 +153,18 @@ public final class DrawnLineage {
         }
     }
 
-    /** A release whose classes are loaded. */
-    record Compiled(Edition edition, Class<?> holder, EntityType<?> type, TypeProtocol protocol, DrawnValue values) {
+    /**
+     * A release whose classes are loaded.
+     *
+     * @param weight what its {@code apply} adds to the state's weight for each event
+     */
+    record Compiled(
+            Edition edition,
+            Class<?> holder,
+            EntityType<?> type,
+            TypeProtocol protocol,
+            DrawnValue values,
+            long weight) {
         Object newRequest(String name, Object... components) {
             try {
                 return name.equals("start")
@@ -180,6 +192,8 @@ public final class DrawnLineage {
     /** A record with the name and the components of a stored one, which only a request has, and which never changes. */
     private final DrawnType mirror;
 
+    private final boolean declaresFirstVersion;
+    private final List<Integer> weights = new ArrayList<>();
     private int lastId;
 
     DrawnLineage(long seed) {
@@ -198,6 +212,17 @@ public final class DrawnLineage {
         }
         hotfixBase = random.nextInt(RELEASES - 1);
         editions.add(drawHotfix(editions.get(hotfixBase)));
+
+        // A release that declares its applyVersion changes apply only together with it. Any other may do so at will.
+        RandomGenerator logic = new SplittableRandom(~seed);
+        declaresFirstVersion = logic.nextInt(3) == 0;
+        for (Edition edition : editions) {
+            weights.add(declaresVersion(edition) ? 10 * edition.applyVersion() : logic.nextInt(1, 4));
+        }
+    }
+
+    private boolean declaresVersion(Edition edition) {
+        return declaresFirstVersion || edition.applyVersion() > 1;
     }
 
     /** A hotfix lacks the changes of later releases, but is no rollback, because it changes a request or a stored type. */
@@ -411,7 +436,8 @@ public final class DrawnLineage {
                 .replace("COUNT_NEXT", edition.hasCount() ? ", count + 1" : "")
                 .replace("COUNT_ZERO", edition.hasCount() ? ", 0" : "")
                 .replace("FIXED", index == RELEASES ? ", int fixed" : "")
-                .replace("APPLY", "" + edition.applyVersion())
+                .replace("APPLY", declaresVersion(edition) ? "applyVersion(" + edition.applyVersion() + ");" : "")
+                .replace("WEIGHT", "" + weights.get(index))
                 .replace("SELF", name + index)
                 .replace("ROOT", edition.root().toJava("T"))
                 .replace("MIRROR", mirror.toJava("M"))
@@ -476,7 +502,8 @@ public final class DrawnLineage {
                 holder.getField("upcast").set(null, upcast);
             }
             EntityType<?> type = entityTypeOf(loader.loadClass(holder.getName() + "$Store"));
-            releases.add(new Compiled(edition, holder, type, TestProtocols.of(type), values));
+            releases.add(
+                    new Compiled(edition, holder, type, TestProtocols.of(type), values, weights.get(releases.size())));
         }
         return releases;
     }
