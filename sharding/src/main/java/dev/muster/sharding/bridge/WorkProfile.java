@@ -39,7 +39,12 @@ public final class WorkProfile {
      * @param copyMillis the part of {@code handlerMillis} that copies and compares a mutable state
      */
     public record OfType(
-            String type, double perSecond, double queuedMillis, double handlerMillis, double copyMillis, double storeMillis) {}
+            String type,
+            double perSecond,
+            double queuedMillis,
+            double handlerMillis,
+            double copyMillis,
+            double storeMillis) {}
 
     /** The mean number of an entity's queued requests, and the shares of the time in its code and in the store. */
     public record OfEntity(String type, String id, double queued, double handlerPercent, double storePercent) {

@@ -182,7 +182,8 @@ final class DrawnHistory implements AutoCloseable {
         }
         count(change);
         hasForked |= change.equals(DrawnLineage.FORKING_HOTFIX);
-        hasOnlyAdditions &= change.equals("add") || change.startsWith(DrawnLineage.HOTFIX);
+        hasOnlyAdditions &=
+                (change.equals("add") || change.startsWith(DrawnLineage.HOTFIX)) && !hasOptionalInBean(next);
         newestServed = Math.max(newestServed, next.index);
         givenUp.addAll(next.compiled.edition().removed());
         for (int move = stopsAll ? 0 : random.nextInt(1, 3); move > 0; move--) {
@@ -371,6 +372,17 @@ final class DrawnHistory implements AutoCloseable {
                         .filter(write -> idOf(write.getKey()).equals(id))
                         .flatMap(write -> findLacked(release, write.getValue()))
                         .anyMatch(part -> !isEmptyCollection(part));
+    }
+
+    /** An empty optional replaces the initial null of a drawn bean, and so is a value that the model cannot see. */
+    private static boolean hasOptionalInBean(Release release) {
+        return release.compiled
+                .edition()
+                .root()
+                .parts()
+                .filter(DrawnType::isBean)
+                .flatMap(bean -> bean.fields().stream())
+                .anyMatch(field -> field.type().isOptional());
     }
 
     private static boolean lacksEmptyCollection(Release release, Object value) {
