@@ -99,6 +99,29 @@ class UnsavedChangesTest {
         }
     }
 
+    static final class Shelves extends EventSourcedEntity<Shelves, Map<String, Stock>, Shelves.Added> {
+        record Added(String shelf) {}
+
+        record Add(String shelf) implements Request<Shelves, Integer> {}
+
+        Shelves() {
+            super(new HashMap<>());
+            on(Add.class, add -> stockOf(state(), add.shelf()).count > 5
+                    ? reject("full")
+                    : persist(new Added(add.shelf())).thenReply(all -> stockOf(all, add.shelf()).count));
+        }
+
+        private static Stock stockOf(Map<String, Stock> all, String shelf) {
+            return all.computeIfAbsent(shelf, key -> new Stock());
+        }
+
+        @Override
+        protected Map<String, Stock> apply(Map<String, Stock> all, Added added) {
+            stockOf(all, added.shelf()).count++;
+            return all;
+        }
+    }
+
     @ParameterizedTest
     @EnumSource
     void a_request_fails_if_its_change_is_not_stored(Ending ending) {
@@ -117,6 +140,7 @@ class UnsavedChangesTest {
         return Stream.of(
                 Named.of("another value", stock -> stock.labels.put("a", new Label("new"))),
                 Named.of("an entry with an empty record", stock -> stock.labels.put("b", new Label(null))),
+                Named.of("a lazy entry that is filled", stock -> stock.byShelf.computeIfAbsent("new", key -> new ArrayList<>()).add("a")),
                 Named.of("an entry with null", stock -> stock.labels.put("b", null)),
                 Named.of("the removal of an empty list", stock -> stock.byShelf.remove("empty")),
                 Named.of("a new list with an element", stock -> stock.notes = new ArrayList<>(List.of("a"))),
@@ -176,6 +200,13 @@ class UnsavedChangesTest {
     }
 
     @Test
+    void a_handler_may_create_an_entry_that_its_events_create_too() {
+        try (ClusterKit kit = open(stock -> {}, EntitySettings.defaults())) {
+            assertThat(kit.entity(Shelves.class, "a").await(new Shelves.Add("top"))).isEqualTo(1);
+        }
+    }
+
+    @Test
     void a_change_that_the_events_do_not_repeat_fails() {
         try (ClusterKit kit = open(stock -> {}, EntitySettings.defaults())) {
             EntityRef<Queue> queue = kit.entity(Queue.class, "a");
@@ -211,7 +242,7 @@ class UnsavedChangesTest {
         return ClusterKit.of(
                 ClusterKit.application()
                         .entity(Store.class, () -> new Store(change), settings)
-                        .entity(Queue.class, Queue::new, settings),
+                        .entity(Queue.class, Queue::new, settings).entity(Shelves.class, Shelves::new, settings),
                 1);
     }
 }

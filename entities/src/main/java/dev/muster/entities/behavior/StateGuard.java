@@ -92,7 +92,7 @@ public final class StateGuard {
      * @throws IllegalStateException if the handler has succeeded without events, and has changed a stored value
      */
     Object undoUnsaved(Object state, Effect<?> effect) {
-        if (memento == null || effect instanceof Effect.Reject<?>) {
+        if (memento == null || effect instanceof Effect.Reject<?> || memento.hasOnlyNewEmptyCollections()) {
             return undo(state);
         }
         Object changed = copy(state);
@@ -124,12 +124,14 @@ public final class StateGuard {
             return reply;
         }
         Object replyCopy = copyReply(request, reply);
-        Object changed = copy(state);
+        Object changed = before.hasOnlyNewEmptyCollections() ? null : copy(state);
         if (!before.restore()) {
             throw cannotUndo();
         }
-        Object restored = copy(state);
-        requireKept(new StateChange(restored, changed), restored, "a function of thenReply or thenRun");
+        if (changed != null) {
+            Object restored = copy(state);
+            requireKept(new StateChange(restored, changed), restored, "a function of thenReply or thenRun");
+        }
         return replyCopy;
     }
 
@@ -152,7 +154,12 @@ public final class StateGuard {
     }
 
     private Object copy(Object state) {
-        return protocol.decodeState(protocol.encodeStateUnchecked(state)).valueEvenIfPartial();
+        isCopying = true;
+        try {
+            return protocol.decodeState(protocol.encodeStateUnchecked(state)).valueEvenIfPartial();
+        } finally {
+            isCopying = false;
+        }
     }
 
     private void requireKept(StateChange change, Object state, String code) {

@@ -87,6 +87,11 @@ public record TypeStorage(
         return rollout.unreadValues().requireWhole(protocol, entityId, protocol.decodeState(stored));
     }
 
+    /** Is like {@link #readState} for a reader other than the entity. See {@link TypeProtocol#decodeStateCopy}. */
+    public Object readStateCopy(String entityId, EncodedValue stored) {
+        return rollout.unreadValues().requireWhole(protocol, entityId, protocol.decodeStateCopy(stored));
+    }
+
     /**
      * Decodes a snapshot and determines whether recovery can use it. If decoding fails, the snapshot is marked unusable
      * and the exception is passed to {@code onUnreadable}.

@@ -1,10 +1,12 @@
 package dev.muster.entityapi.codec;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
 import com.fasterxml.jackson.dataformat.cbor.CBORGenerator;
+import com.fasterxml.jackson.dataformat.cbor.CBORParser;
 import dev.muster.entityapi.schema.ReadabilityChecker;
 import java.lang.reflect.Field;
 import java.nio.ByteBuffer;
@@ -54,6 +56,9 @@ import org.jspecify.annotations.Nullable;
 public final class CollectionNotes {
     static final char SEPARATOR = '#';
 
+    /** A large state has very many notes of just {@code i}, so a CBOR tag of one byte on the value takes their place. */
+    static final int UNMODIFIABLE_TAG = 19;
+
     private static final byte LONG_TAG = (byte) 0xDA;
     private static final int TAG_BYTES = 5;
     private static final int LETTERS_PER_TAG = 3;
@@ -100,7 +105,7 @@ public final class CollectionNotes {
                 encoded.name(), new Cbor(tagged.put(encoded.cbor().bytes()).array()));
     }
 
-    static @Nullable Object restoreTagged(@Nullable Object value, JavaType type, byte[] encoded) {
+    static @Nullable Object restoreTagged(@Nullable Object value, JavaType type, byte[] encoded, @Nullable Object scope) {
         if (encoded.length <= TAG_BYTES || encoded[0] != LONG_TAG) {
             return value;
         }
@@ -112,7 +117,7 @@ public final class CollectionNotes {
             }
             letters.append(tag, 1, tag.length());
         }
-        return restore(value, type, letters.toString(), Scope.STATE);
+        return restore(value, type, letters.toString(), scope);
     }
 
     /** Returns the note that ends with a key: that key itself, or the previous note with its continuation. */
@@ -121,9 +126,9 @@ public final class CollectionNotes {
         return colon < 0 ? next : previous + next.substring(colon + 1);
     }
 
-    /** Returns the key of the note of an unmodifiable collection that contains no other collections. */
-    static String unmodifiableNoteOf(String component) {
-        return ReadabilityChecker.initialNoteOf(component + SEPARATOR + 'i');
+    /** Returns whether the parser's current value has the tag that stands for the letter {@code i}. */
+    static boolean isTaggedUnmodifiable(JsonParser in) {
+        return in instanceof CBORParser cbor && cbor.getCurrentTag() == UNMODIFIABLE_TAG;
     }
 
     /** Returns whether a type leaves the behavior of a collection open, at any level of nesting. */
@@ -186,12 +191,15 @@ public final class CollectionNotes {
     }
 
     private static <K, V extends @Nullable Object> List<Map.Entry<K, V>> listEntries(Map<K, V> map, JavaType type) {
-        List<Map.Entry<K, V>> entries = new ArrayList<>(map.entrySet());
         JavaType key = type.getKeyType();
-        if (key != null && (key.isEnumType() || SchemaDescriber.isScalar(key.getRawClass()))) {
-            entries.sort(Comparator.comparing(entry -> String.valueOf(entry.getKey())));
+        if (key == null || !(key.isEnumType() || SchemaDescriber.isScalar(key.getRawClass()))) {
+            return new ArrayList<>(map.entrySet());
         }
-        return entries;
+        return map.entrySet().stream()
+                .map(entry -> Map.entry(String.valueOf(entry.getKey()), entry))
+                .sorted(Map.Entry.comparingByKey())
+                .map(Map.Entry::getValue)
+                .toList();
     }
 
     private static boolean isUnmodifiable(@Nullable Object value) {
@@ -270,12 +278,21 @@ public final class CollectionNotes {
         };
     }
 
-    /** Writes the note of one component, and nothing else. */
-    static final class Writer extends BeanPropertyWriter {
+    /** Returns the writers for a component and its note. */
+    static List<BeanPropertyWriter> writersOf(BeanPropertyWriter component) {
+        if (!appliesTo(component.getType(), Scope.STATE)) {
+            return List.of(component);
+        }
+        Writer writer = new Writer(component);
+        return writer.writesComponent ? List.of(writer) : List.of(writer, component);
+    }
+
+    /** Writes the note of one component. It also writes the component, unless that has a special writer. */
+    private static final class Writer extends BeanPropertyWriter {
         private static final long serialVersionUID = 1L;
 
         private final boolean appliesToMessages;
-        private final String unmodifiableNote;
+        private final boolean writesComponent;
 
         /** Null unless the owner is a record whose fields are accessible. */
         private final transient @Nullable Field recordField;
@@ -283,7 +300,7 @@ public final class CollectionNotes {
         Writer(BeanPropertyWriter component) {
             super(component);
             this.appliesToMessages = appliesTo(getType(), Scope.MESSAGE);
-            this.unmodifiableNote = unmodifiableNoteOf(getName());
+            this.writesComponent = component.getClass() == BeanPropertyWriter.class;
             Class<?> owner = getMember().getDeclaringClass();
             this.recordField = Arrays.stream(owner.getDeclaredFields())
                     .filter(field -> owner.isRecord()
@@ -295,23 +312,30 @@ public final class CollectionNotes {
 
         @Override
         public void serializeAsField(Object owner, JsonGenerator out, SerializerProvider provider) throws Exception {
-            Scope scope = provider.getAttribute(Scope.class) instanceof Scope selected ? selected : Scope.MESSAGE;
-            if (out instanceof CBORGenerator
-                    && (scope == Scope.STATE || (scope == Scope.MESSAGE && appliesToMessages))) {
-                // A getter often returns an unmodifiable view or copy of a collection that its class modifies.
-                Object field = readField(owner, scope);
-                String letters = field == null
-                        ? describe(get(owner), getType(), Scope.MESSAGE)
-                        : describe(field, getType(), scope);
-                for (int start = 0; start < letters.length(); start += LETTERS_PER_KEY) {
-                    String part = letters.substring(start, Math.min(letters.length(), start + LETTERS_PER_KEY));
-                    out.writeNullField(
-                            part.equals("i") && start == 0
-                                    ? unmodifiableNote
-                                    : ReadabilityChecker.initialNoteOf(
-                                            getName() + SEPARATOR + (start == 0 ? "" : start + ":") + part));
-                }
+            String letters = out instanceof CBORGenerator ? describeComponent(owner, provider) : "";
+            if (writesComponent && letters.equals("i")) {
+                out.writeFieldName(_name);
+                ((CBORGenerator) out).writeTag(UNMODIFIABLE_TAG);
+                serializeAsElement(owner, out, provider);
+                return;
             }
+            for (int start = 0; start < letters.length(); start += LETTERS_PER_KEY) {
+                String part = letters.substring(start, Math.min(letters.length(), start + LETTERS_PER_KEY));
+                out.writeNullField(ReadabilityChecker.initialNoteOf(getName() + SEPARATOR + (start == 0 ? "" : start + ":") + part));
+            }
+            if (writesComponent) {
+                super.serializeAsField(owner, out, provider);
+            }
+        }
+
+        private String describeComponent(Object owner, SerializerProvider provider) throws Exception {
+            Scope scope = provider.getAttribute(Scope.class) instanceof Scope selected ? selected : Scope.MESSAGE;
+            if (scope == Scope.NONE || (scope == Scope.MESSAGE && !appliesToMessages)) {
+                return "";
+            }
+            // A getter often returns an unmodifiable view or copy of a collection that its class modifies.
+            Object field = readField(owner, scope);
+            return field == null ? describe(get(owner), getType(), Scope.MESSAGE) : describe(field, getType(), scope);
         }
 
         private @Nullable Object readField(Object owner, Scope scope) throws Exception {

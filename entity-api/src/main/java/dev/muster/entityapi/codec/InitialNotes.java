@@ -9,7 +9,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
 import com.fasterxml.jackson.databind.ser.BeanSerializerBuilder;
 import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
-import dev.muster.entityapi.codec.CollectionNotes.Scope;
 import dev.muster.entityapi.codec.FieldPlacements.Placement;
 import dev.muster.entityapi.schema.ReadabilityChecker;
 import dev.muster.sharding.UnserializableMessage;
@@ -81,12 +80,7 @@ public final class InitialNotes {
                 if (BeanClass.isBean(bean.getBeanClass())) {
                     writers.add(new HeaderWriter(builder.getProperties().get(0)));
                 }
-                for (BeanPropertyWriter component : builder.getProperties()) {
-                    if (CollectionNotes.appliesTo(component.getType(), Scope.STATE)) {
-                        writers.add(new CollectionNotes.Writer(component));
-                    }
-                    writers.add(component);
-                }
+                builder.getProperties().forEach(component -> writers.addAll(CollectionNotes.writersOf(component)));
                 builder.setFilteredProperties(null);
                 builder.setProperties(writers);
             }

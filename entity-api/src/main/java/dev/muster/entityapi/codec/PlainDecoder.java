@@ -40,6 +40,7 @@ final class PlainDecoder {
     private static final int UUID_BYTES = 16;
     private static final byte[] TYPE_KEY = encodeKey(ValueShape.Union.TYPE_PROPERTY);
 
+    private static final int UNMODIFIABLE_MARK = 0xc0 + CollectionNotes.UNMODIFIABLE_TAG;
     private static final byte[] PRESENCE_MARK = {(byte) 0xd9, PresenceMarks.TAG >> Byte.SIZE, (byte) PresenceMarks.TAG};
     private static final Reader UNSUPPORTED = (in, depth) -> {
         throw new Unusual();
@@ -76,7 +77,7 @@ final class PlainDecoder {
 
     @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
     private record Property(
-            byte[] key, Reader value, byte @Nullable [] unmodifiableNote, byte @Nullable [] expendableNote) {}
+            byte[] key, Reader value, byte @Nullable [] expendableNote) {}
 
     PlainDecoder(JavaType type) {
         this.root = of(type);
@@ -247,13 +248,9 @@ final class PlainDecoder {
             String name = WireNames.nameOf(component);
             boolean isExpendable =
                     WireNames.expendableComponentsOf(type.getRawClass()).contains(name);
-            JavaType declared = component.resolveType(type);
             properties.add(new Property(
                     encodeKey(name),
-                    of(declared),
-                    declared.isCollectionLikeType() || declared.isMapLikeType()
-                            ? encodeKey(CollectionNotes.unmodifiableNoteOf(name))
-                            : null,
+                    of(component.resolveType(type)),
                     isExpendable ? encodeKey(ReadabilityChecker.initialNoteOf(name)) : null));
         }
         if (properties.stream().anyMatch(property -> property.value() == UNSUPPORTED)) {
@@ -267,10 +264,13 @@ final class PlainDecoder {
         @Nullable Object[] arguments = new Object[properties.size()];
         for (int index = 0; index < arguments.length; index++) {
             Property property = properties.get(index);
-            boolean isUnmodifiable = trySkipNote(property.unmodifiableNote(), in);
-            trySkipNote(property.expendableNote(), in);
+            byte[] note = property.expendableNote();
+            if (note != null && in.trySkip(note)) {
+                in.skip(CborCursor.NULL);
+            }
             require(in.trySkip(property.key()));
             in.trySkip(PRESENCE_MARK);
+            boolean isUnmodifiable = in.trySkip(UNMODIFIABLE_MARK);
             Object value = property.value().read(in, depth);
             arguments[index] = isUnmodifiable ? UnmodifiableCollections.of(value) : value;
         }
@@ -280,14 +280,6 @@ final class PlainDecoder {
         } catch (ReflectiveOperationException failure) {
             throw new Unusual();
         }
-    }
-
-    private static boolean trySkipNote(byte @Nullable [] key, CborCursor in) {
-        boolean isNext = key != null && in.trySkip(key);
-        if (isNext) {
-            in.skip(CborCursor.NULL);
-        }
-        return isNext;
     }
 
     private static byte[] encodeKey(String name) {

@@ -61,6 +61,7 @@ final class PlainValues {
     /** Jackson loses the element type of some other lists, such as a view that is an inner class. */
     private static final Set<Class<?>> LIST_CLASSES = Stream.of(
                     ArrayList.class,
+                    UnmodifiableCollections.UnmodifiableArrayList.class,
                     List.of().getClass(),
                     List.of(0).getClass(),
                     Arrays.asList().getClass(),

@@ -170,14 +170,18 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
                     value.skipChildren();
                 } else {
                     isStored[index] = true;
+                    String letters = CollectionNotes.isTaggedUnmodifiable(value) ? "i" : "";
                     arguments[index] =
                             value.hasToken(JsonToken.VALUE_NULL) ? null : readComponent(index, value, context);
                     int separator = collectionNote.lastIndexOf(CollectionNotes.SEPARATOR);
                     if (separator == name.length() && collectionNote.startsWith(name)) {
+                        letters = collectionNote.substring(separator + 1);
+                    }
+                    if (!letters.isEmpty()) {
                         arguments[index] = CollectionNotes.restore(
                                 arguments[index],
-                                components.get(index).resolveType(type),
-                                collectionNote.substring(separator + 1),
+                                slots.get(index).absence().type(),
+                                letters,
                                 context.getAttribute(CollectionNotes.Scope.class));
                     }
                 }

@@ -1,5 +1,6 @@
 package dev.muster.entityapi.codec;
 
+import java.lang.reflect.Array;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -11,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * What code has changed in place in a state, given by two decoded copies. Only stored values count, so neither a cache
  * nor the replacement of a value by an equal one is a change. Nor is a lazily created empty collection.
+ * Any other lazily created value is kept by events that create it too.
  */
 public record StateChange(Object before, Object changed) {
     /** The value of a key that a map does not contain. */
@@ -28,7 +30,7 @@ public record StateChange(Object before, Object changed) {
                 && changed instanceof Optional<?> now
                 && after instanceof Optional<?> next) {
             return isKept(old.orElse(null), now.orElse(null), next.orElse(null));
-        } else if ((before == null || before == Absent.ENTRY) && isEmpty(changed)) {
+        } else if ((before == null || before == Absent.ENTRY) && (isEmpty(changed) || (after != null && after != Absent.ENTRY))) {
             return true;
         } else if (before instanceof Map<?, ?> old
                 && changed instanceof Map<?, ?> now
@@ -63,7 +65,10 @@ public record StateChange(Object before, Object changed) {
         return map.containsKey(key) ? map.get(key) : Absent.ENTRY;
     }
 
-    private static boolean isEmpty(@Nullable Object value) {
+    static boolean isEmpty(@Nullable Object value) {
+        if (value != null && value.getClass().isArray()) {
+            return Array.getLength(value) == 0;
+        }
         return value instanceof Map<?, ?> map
                 ? map.values().stream().allMatch(StateChange::isEmpty)
                 : value instanceof Collection<?> elements && elements.isEmpty();

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,6 +61,11 @@ public final class StateMemento {
 
         boolean hasChanged();
 
+        /** Returns whether the only changes, if any, are new empty collections. */
+        default boolean hasOnlyNewEmptyCollections() {
+            return !hasChanged();
+        }
+
         /** Throws if the object cannot be restored. */
         void restore() throws IllegalAccessException;
     }
@@ -90,6 +96,11 @@ public final class StateMemento {
             }
         }
         return false;
+    }
+
+    /** Recognizes the most frequent harmless change, at a fraction of the cost of a {@link StateChange}. */
+    public boolean hasOnlyNewEmptyCollections() {
+        return parts.subList(0, storedPartCount).stream().allMatch(Part::hasOnlyNewEmptyCollections);
     }
 
     /**
@@ -298,6 +309,14 @@ public final class StateMemento {
         }
 
         @Override
+        public boolean hasOnlyNewEmptyCollections() {
+            return IntStream.range(0, values.length).allMatch(index -> {
+                Object current = FieldComparison.read(fields.get(index), owner);
+                return isSame(current, values[index]) || (values[index] == null && StateChange.isEmpty(current));
+            });
+        }
+
+        @Override
         public void restore() throws IllegalAccessException {
             for (int index = 0; index < values.length; index++) {
                 fields.get(index).set(owner, values[index]);
@@ -343,6 +362,20 @@ public final class StateMemento {
             return differs(map.keySet(), keys)
                     || differs(map.values(), values)
                     || !map.keySet().containsAll(Arrays.asList(keys));
+        }
+
+        @Override
+        public boolean hasOnlyNewEmptyCollections() {
+            for (int index = 0; index < keys.length; index++) {
+                if (!map.containsKey(keys[index]) || !isSame(map.get(keys[index]), values[index])) {
+                    return false;
+                }
+            }
+            return map.size() == keys.length || countNonEmpty(map.values()) == countNonEmpty(Arrays.asList(values));
+        }
+
+        private static long countNonEmpty(Collection<Object> values) {
+            return values.stream().filter(value -> !StateChange.isEmpty(value)).count();
         }
 
         @Override

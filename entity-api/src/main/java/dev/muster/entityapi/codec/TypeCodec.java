@@ -485,6 +485,11 @@ public final class TypeCodec {
                 : new Decoded(storedName).withValue(value);
     }
 
+    /** Is like {@link #read}, but all collections are modifiable. */
+    public Decoded readModifiable(String storedName, Cbor encoded) {
+        return read(reader().withAttribute(Scope.class, Scope.MESSAGE), storedName, encoded);
+    }
+
     /** Decodes a value with the {@link ChangeDetector}. A failure is reported as a change. */
     public Decoded readExactly(String storedName, Cbor encoded) {
         try {
@@ -550,11 +555,11 @@ public final class TypeCodec {
     }
 
     private @Nullable Object decode(ObjectReader objectReader, Cbor encoded) {
+        Object scope = objectReader.getAttributes().getAttribute(Scope.class);
         try {
-            return CollectionNotes.restoreTagged(objectReader.readValue(encoded.bytes()), type, encoded.bytes());
+            return CollectionNotes.restoreTagged(objectReader.readValue(encoded.bytes()), type, encoded.bytes(), scope);
         } catch (IOException failure) {
-            if (failure.getCause() instanceof UnsupportedOperationException
-                    && objectReader.getAttributes().getAttribute(Scope.class) == null) {
+            if (failure.getCause() instanceof UnsupportedOperationException && scope == null) {
                 // A constructor or a setter may change its argument before it makes an unmodifiable copy.
                 return decode(objectReader.withAttribute(Scope.class, Scope.MESSAGE), encoded);
             }

@@ -1,5 +1,6 @@
 package dev.muster.entityapi.codec;
 
+import java.util.AbstractList;
 import java.util.AbstractMap;
 import java.util.AbstractSet;
 import java.util.Collection;
@@ -9,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
+import java.util.RandomAccess;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -22,7 +24,7 @@ final class UnmodifiableCollections {
     /** Takes over a collection or a map that the decoder has created. Returns any other value itself. */
     static @Nullable Object of(@Nullable Object decoded) {
         if (decoded instanceof List<?> list) {
-            return list.stream().toList();
+            return new UnmodifiableArrayList<>(list);
         } else if (decoded instanceof NavigableSet<?> set) {
             return Collections.unmodifiableNavigableSet(set);
         } else if (decoded instanceof NavigableMap<?, ?> map) {
@@ -31,6 +33,54 @@ final class UnmodifiableCollections {
             return new UnmodifiableHashSet<>(set);
         }
         return decoded instanceof Map<?, ?> map ? new UnmodifiableHashMap<>(map) : decoded;
+    }
+
+    private static UnsupportedOperationException refusal() {
+        return new UnsupportedOperationException("the collection was unmodifiable when its state was stored; copy it, or"
+                + " declare it as an ArrayList, a HashSet or a HashMap");
+    }
+
+    static final class UnmodifiableArrayList<E> extends AbstractList<E> implements RandomAccess {
+        private final List<E> elements;
+
+        private UnmodifiableArrayList(List<E> elements) {
+            this.elements = elements;
+        }
+
+        @Override
+        public E get(int index) {
+            return elements.get(index);
+        }
+
+        @Override
+        public int size() {
+            return elements.size();
+        }
+
+        @Override
+        public Object[] toArray() {
+            return elements.toArray();
+        }
+
+        @Override
+        public void add(int index, E element) {
+            throw refusal();
+        }
+
+        @Override
+        public E set(int index, E element) {
+            throw refusal();
+        }
+
+        @Override
+        public E remove(int index) {
+            throw refusal();
+        }
+
+        @Override
+        public void clear() {
+            throw refusal();
+        }
     }
 
     static final class UnmodifiableHashSet<E> extends AbstractSet<E> {
@@ -48,6 +98,21 @@ final class UnmodifiableCollections {
         @Override
         public boolean contains(@Nullable Object element) {
             return elements.contains(element);
+        }
+
+        @Override
+        public Object[] toArray() {
+            return elements.toArray();
+        }
+
+        @Override
+        public boolean add(E element) {
+            throw refusal();
+        }
+
+        @Override
+        public boolean remove(@Nullable Object element) {
+            throw refusal();
         }
 
         @Override
@@ -86,6 +151,16 @@ final class UnmodifiableCollections {
         @Override
         public boolean containsKey(@Nullable Object key) {
             return entries.containsKey(key);
+        }
+
+        @Override
+        public V put(K key, V value) {
+            throw refusal();
+        }
+
+        @Override
+        public V remove(@Nullable Object key) {
+            throw refusal();
         }
     }
 }

@@ -704,6 +704,11 @@ public final class TypeProtocol {
         return states.decodeAndUpcast(stored);
     }
 
+    /** Is like {@link #decodeState} for a reader other than the entity, which may modify the collections of its copy. */
+    public Decoded decodeStateCopy(EncodedValue stored) {
+        return states.decodeModifiableAndUpcast(stored);
+    }
+
     /**
      * Decodes a stored event, or the stored state of a durable entity, and also reports every changed value and a
      * failure. No upcast runs. This is too slow for anything but a check at startup.

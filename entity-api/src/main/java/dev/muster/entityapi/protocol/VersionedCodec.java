@@ -140,11 +140,15 @@ final class VersionedCodec {
 
     /** Decodes a value of a version that this release has, without upcasting it. */
     Decoded read(EncodedValue stored) {
+        return unwrap(versionOf(stored).decoder().read(stored.name(), stored.cbor()));
+    }
+
+    private Version versionOf(EncodedValue stored) {
         Version registered = byName.get(stored.name());
         if (registered == null) {
             throw new UnserializableMessage(entityTypeName + " has no " + kind + " [" + stored.name() + "]");
         }
-        return unwrap(registered.decoder().read(stored.name(), stored.cbor()));
+        return registered;
     }
 
     private static Decoded unwrap(Decoded decoded) {
@@ -204,6 +208,19 @@ final class VersionedCodec {
      */
     Decoded decodeAndUpcast(EncodedValue stored) {
         Decoded decoded = read(stored);
+        try {
+            return upcast(stored, decoded);
+        } catch (UnsupportedOperationException changesItsInput) {
+            return decodeModifiableAndUpcast(stored);
+        }
+    }
+
+    /** Is like {@link #decodeAndUpcast}, for a copy of a state whose collections its receiver may modify. */
+    Decoded decodeModifiableAndUpcast(EncodedValue stored) {
+        return upcast(stored, unwrap(versionOf(stored).decoder().readModifiable(stored.name(), stored.cbor())));
+    }
+
+    private Decoded upcast(EncodedValue stored, Decoded decoded) {
         Version registered = Objects.requireNonNull(byName.get(stored.name()));
         Object value = decoded.valueEvenIfPartial();
         if (value == null) {

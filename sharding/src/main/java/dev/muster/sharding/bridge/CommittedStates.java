@@ -181,7 +181,7 @@ public final class CommittedStates {
             throw new IllegalStateException("expected an entity's state in the store, but found a "
                     + stored.getClass().getName());
         }
-        Object state = typeContext.createStorage().readState(entityId, record.state());
+        Object state = typeContext.createStorage().readStateCopy(entityId, record.state());
         return new Committed(
                 version,
                 state instanceof WorkflowState<?> workflow ? describe(workflow) : state,

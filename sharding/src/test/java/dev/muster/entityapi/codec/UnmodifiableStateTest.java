@@ -1,6 +1,7 @@
 package dev.muster.entityapi.codec;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.entityapi.codec.ExistingClasses.Pile;
 import dev.muster.sharding.WireBean;
@@ -177,6 +178,21 @@ class UnmodifiableStateTest {
         Line received = (Line) codec.decode(codec.encode(restart(new Line(List.of("a")))));
 
         assertThat(isModifiable(received.tags())).isTrue();
+    }
+
+    @Test
+    void an_unmodifiable_collection_takes_one_more_byte() {
+        Line line = new Line(List.of());
+
+        assertThat(codecOf(line).encodeForStorage(line).size())
+                .isEqualTo(codecOf(line).encodeForStorage(new Line(new ArrayList<>())).size() + 1);
+    }
+
+    @Test
+    void a_modification_fails_with_the_remedy() {
+        List<String> tags = restart(new Line(List.of("a"))).tags();
+
+        assertThatThrownBy(() -> tags.add("b")).hasMessageContaining("declare it as an ArrayList");
     }
 
     private static TypeCodec codecOf(Object state) {

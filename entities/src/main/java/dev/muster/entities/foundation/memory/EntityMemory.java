@@ -56,6 +56,9 @@ public final class EntityMemory implements Extension {
     /** A heap that a collection has left fuller than this is about to be exhausted. */
     private static final double EXHAUSTED_OCCUPANCY = 0.92;
 
+    /** G1 lets its eden grow to three fifths of a heap that has room. */
+    private static final double MAX_COUNTED_EDEN = 0.3;
+
     private static final int SHARES_HEAP_DIVISOR = 12;
     private static final int LOADING_HEAP_DIVISOR = 20;
     private static final int WRITING_HEAP_DIVISOR = 32;
@@ -182,8 +185,12 @@ public final class EntityMemory implements Extension {
         return used;
     }
 
+    /** Returns the occupancy for a {@link GrowthLimit}. A large eden is a sign of a heap with much room, and is discounted. */
     private double readOccupancy() {
-        return (double) heap.usedBytes() / heap.maxBytes();
+        double occupancy = (double) heap.usedBytes() / heap.maxBytes();
+        return occupancy <= GrowthLimit.MAX_UNEXPLAINED_OCCUPANCY
+                ? occupancy
+                : occupancy - Math.max(0, (double) heap.edenBytes() / heap.maxBytes() - MAX_COUNTED_EDEN);
     }
 
     /** Divides bytes among the types that have entities in memory. */
@@ -194,12 +201,13 @@ public final class EntityMemory implements Extension {
     /** Follows the heap, and continues what has waited. Is called several times a second. */
     public void tick(long nowNanos) {
         double occupancy = (double) compareWithHeap() / heap.maxBytes();
+        double counted = readOccupancy();
         double collected = heap.collectedOldOccupancy();
         synchronized (this) {
             limit.update(nowNanos, heldBytes.get(), occupancy, collected);
             evictionBytes = limit.evictionBytes();
             refusalBytes = limit.refusalBytes();
-            accounts.forEach(account -> account.updateGrowthLimit(occupancy));
+            accounts.forEach(account -> account.updateGrowthLimit(counted));
             warnAboutRefusals(nowNanos);
         }
         evictExcess();

@@ -19,7 +19,7 @@ final class GrowthLimit {
     private static final double MAX_OCCUPANCY = 0.8;
 
     /** The share of the heap that no estimate explains. Large arrays can waste a third of G1's regions, which counts as free. */
-    private static final double MAX_UNEXPLAINED_OCCUPANCY = 0.65;
+    static final double MAX_UNEXPLAINED_OCCUPANCY = 0.65;
 
     /** The lowest occupancy since the type last had few entities. Others held no more than this at that time. */
     private double lowestOccupancy = 1;

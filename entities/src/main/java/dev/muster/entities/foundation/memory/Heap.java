@@ -29,6 +29,14 @@ class Heap {
         }
     }
 
+    /** Returns the bytes in use that no collection has examined yet, or 0 if the collector has no such pool. */
+    long edenBytes() {
+        return pools.stream()
+                .filter(pool -> pool.getName().contains("Eden"))
+                .mapToLong(pool -> pool.getUsage().getUsed())
+                .sum();
+    }
+
     /** Returns the bytes that the last collection of each generation has left. */
     long collectedBytes() {
         long total = 0;

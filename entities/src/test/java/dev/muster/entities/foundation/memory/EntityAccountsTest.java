@@ -23,6 +23,12 @@ class EntityAccountsTest {
     private static final class FakeHeap extends Heap {
         long used = 10 * PERCENT;
         long collected;
+        long eden;
+
+        @Override
+        long edenBytes() {
+            return eden;
+        }
 
         @Override
         long maxBytes() {
@@ -140,6 +146,16 @@ class EntityAccountsTest {
 
         assertThat(start(sessions, 1000)).isEqualTo(1000);
         assertThat(sessions.isFull()).isFalse();
+    }
+
+    @Test
+    void a_large_eden_evicts_no_entity() {
+        start(payments, 100);
+        heap.used = 85 * PERCENT;
+        heap.eden = 60 * PERCENT;
+
+        assertThat(start(payments, 1000)).isEqualTo(1000);
+        assertThat(evictedBytes).hasValue(0);
     }
 
     @Test

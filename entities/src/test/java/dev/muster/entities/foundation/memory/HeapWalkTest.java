@@ -67,6 +67,7 @@ class HeapWalkTest {
     }
 
     @Test
+    @SuppressWarnings("JdkObsolete") // Applications still use it.
     void the_capacity_of_a_string_buffer_is_counted() {
         assertThat(measure("a", new StringBuffer(10_000).append("text"))).isBetween(10_000L, 11_000L);
     }
