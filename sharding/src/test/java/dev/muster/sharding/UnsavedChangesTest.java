@@ -106,9 +106,11 @@ class UnsavedChangesTest {
 
         Shelves() {
             super(new HashMap<>());
-            on(Add.class, add -> stockOf(state(), add.shelf()).count > 5
-                    ? reject("full")
-                    : persist(new Added(add.shelf())).thenReply(all -> stockOf(all, add.shelf()).count));
+            on(
+                    Add.class,
+                    add -> stockOf(state(), add.shelf()).count > 5
+                            ? reject("full")
+                            : persist(new Added(add.shelf())).thenReply(all -> stockOf(all, add.shelf()).count));
         }
 
         private static Stock stockOf(Map<String, Stock> all, String shelf) {
@@ -140,7 +142,11 @@ class UnsavedChangesTest {
         return Stream.of(
                 Named.of("another value", stock -> stock.labels.put("a", new Label("new"))),
                 Named.of("an entry with an empty record", stock -> stock.labels.put("b", new Label(null))),
-                Named.of("a lazy entry that is filled", stock -> stock.byShelf.computeIfAbsent("new", key -> new ArrayList<>()).add("a")),
+                Named.of(
+                        "a lazy entry that is filled",
+                        stock -> stock.byShelf
+                                .computeIfAbsent("new", key -> new ArrayList<>())
+                                .add("a")),
                 Named.of("an entry with null", stock -> stock.labels.put("b", null)),
                 Named.of("the removal of an empty list", stock -> stock.byShelf.remove("empty")),
                 Named.of("a new list with an element", stock -> stock.notes = new ArrayList<>(List.of("a"))),
@@ -202,7 +208,8 @@ class UnsavedChangesTest {
     @Test
     void a_handler_may_create_an_entry_that_its_events_create_too() {
         try (ClusterKit kit = open(stock -> {}, EntitySettings.defaults())) {
-            assertThat(kit.entity(Shelves.class, "a").await(new Shelves.Add("top"))).isEqualTo(1);
+            assertThat(kit.entity(Shelves.class, "a").await(new Shelves.Add("top")))
+                    .isEqualTo(1);
         }
     }
 
@@ -242,7 +249,8 @@ class UnsavedChangesTest {
         return ClusterKit.of(
                 ClusterKit.application()
                         .entity(Store.class, () -> new Store(change), settings)
-                        .entity(Queue.class, Queue::new, settings).entity(Shelves.class, Shelves::new, settings),
+                        .entity(Queue.class, Queue::new, settings)
+                        .entity(Shelves.class, Shelves::new, settings),
                 1);
     }
 }

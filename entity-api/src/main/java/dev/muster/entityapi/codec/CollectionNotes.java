@@ -105,7 +105,8 @@ public final class CollectionNotes {
                 encoded.name(), new Cbor(tagged.put(encoded.cbor().bytes()).array()));
     }
 
-    static @Nullable Object restoreTagged(@Nullable Object value, JavaType type, byte[] encoded, @Nullable Object scope) {
+    static @Nullable Object restoreTagged(
+            @Nullable Object value, JavaType type, byte[] encoded, @Nullable Object scope) {
         if (encoded.length <= TAG_BYTES || encoded[0] != LONG_TAG) {
             return value;
         }
@@ -152,7 +153,9 @@ public final class CollectionNotes {
     private static String describe(@Nullable Object value, JavaType type, Scope scope) {
         String contents = appliesTo(type.getContentType(), scope) ? describeContents(value, type, scope) : "";
         String own = value != null && isOpen(type) ? letterOf(value, type) : "";
-        if (scope == Scope.STATE && INTERFACES.contains(type.getRawClass()) && isUnmodifiable(value)) {
+        if (scope == Scope.STATE
+                && INTERFACES.contains(type.getRawClass())
+                && UnmodifiableCollections.contains(value)) {
             own = own.equals("s") ? "S" : "i";
         }
         return contents.isEmpty() ? own : (own.isEmpty() ? String.valueOf(CollectionKinds.ORDINARY) : own) + contents;
@@ -200,12 +203,6 @@ public final class CollectionNotes {
                 .sorted(Map.Entry.comparingByKey())
                 .map(Map.Entry::getValue)
                 .toList();
-    }
-
-    private static boolean isUnmodifiable(@Nullable Object value) {
-        return value != null
-                && ObjectLayout.of(value.getClass()).kind() == ObjectLayout.Kind.IMMUTABLE
-                && (value instanceof Collection<?> || value instanceof Map<?, ?>);
     }
 
     /** The kind behind an unmodifiable wrapper does not matter, because it gets no new entries. */
@@ -321,7 +318,8 @@ public final class CollectionNotes {
             }
             for (int start = 0; start < letters.length(); start += LETTERS_PER_KEY) {
                 String part = letters.substring(start, Math.min(letters.length(), start + LETTERS_PER_KEY));
-                out.writeNullField(ReadabilityChecker.initialNoteOf(getName() + SEPARATOR + (start == 0 ? "" : start + ":") + part));
+                out.writeNullField(ReadabilityChecker.initialNoteOf(
+                        getName() + SEPARATOR + (start == 0 ? "" : start + ":") + part));
             }
             if (writesComponent) {
                 super.serializeAsField(owner, out, provider);

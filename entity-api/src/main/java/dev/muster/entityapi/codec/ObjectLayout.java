@@ -6,8 +6,11 @@ import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * How the objects of a class can be changed in place, for code that walks a state.
@@ -50,6 +53,8 @@ record ObjectLayout(Kind kind, List<Link> links, List<Field> variables, List<Fie
     private static ObjectLayout inspect(Class<?> type) {
         if (type.isArray() || Collection.class.isAssignableFrom(type) || Map.class.isAssignableFrom(type)) {
             boolean isReadOnly = !type.isArray()
+                    && Stream.of(ArrayList.class, HashMap.class, HashSet.class)
+                            .noneMatch(base -> base.isAssignableFrom(type))
                     && type.getName().matches(".*(Immutable|Unmodifiable|Empty|Singleton|Persistent).*");
             return withoutFields(isReadOnly ? Kind.IMMUTABLE : Kind.CONTAINER);
         }

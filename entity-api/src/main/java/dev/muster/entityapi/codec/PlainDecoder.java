@@ -76,8 +76,7 @@ final class PlainDecoder {
     }
 
     @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
-    private record Property(
-            byte[] key, Reader value, byte @Nullable [] expendableNote) {}
+    private record Property(byte[] key, Reader value, byte @Nullable [] expendableNote) {}
 
     PlainDecoder(JavaType type) {
         this.root = of(type);

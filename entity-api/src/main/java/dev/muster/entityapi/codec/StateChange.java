@@ -30,7 +30,8 @@ public record StateChange(Object before, Object changed) {
                 && changed instanceof Optional<?> now
                 && after instanceof Optional<?> next) {
             return isKept(old.orElse(null), now.orElse(null), next.orElse(null));
-        } else if ((before == null || before == Absent.ENTRY) && (isEmpty(changed) || (after != null && after != Absent.ENTRY))) {
+        } else if ((before == null || before == Absent.ENTRY)
+                && (isEmpty(changed) || (after != null && after != Absent.ENTRY))) {
             return true;
         } else if (before instanceof Map<?, ?> old
                 && changed instanceof Map<?, ?> now

@@ -12,6 +12,7 @@ import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.RandomAccess;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,7 +20,22 @@ import org.jspecify.annotations.Nullable;
  * nulls. The wrappers of {@link Collections} may hide anything, so each later write would have to look inside them.
  */
 final class UnmodifiableCollections {
+    private static final Pattern KNOWN_NAMES = Pattern.compile(
+            "(java\\.util|kotlin\\.collections|com\\.google\\.common\\.collect)\\..*(Immutable|Unmodifiable|Empty|Singleton).*");
+    private static final ClassValue<Boolean> IS_KNOWN = new ClassValue<>() {
+        @Override
+        protected Boolean computeValue(Class<?> type) {
+            return type.getEnclosingClass() == UnmodifiableCollections.class
+                    || KNOWN_NAMES.matcher(type.getName()).matches();
+        }
+    };
+
     private UnmodifiableCollections() {}
+
+    /** Returns whether a collection is certainly unmodifiable. The name of an application's class proves nothing. */
+    static boolean contains(@Nullable Object collection) {
+        return collection != null && IS_KNOWN.get(collection.getClass());
+    }
 
     /** Takes over a collection or a map that the decoder has created. Returns any other value itself. */
     static @Nullable Object of(@Nullable Object decoded) {
@@ -36,8 +52,9 @@ final class UnmodifiableCollections {
     }
 
     private static UnsupportedOperationException refusal() {
-        return new UnsupportedOperationException("the collection was unmodifiable when its state was stored; copy it, or"
-                + " declare it as an ArrayList, a HashSet or a HashMap");
+        return new UnsupportedOperationException(
+                "the collection was unmodifiable when its state was stored; copy it, or"
+                        + " declare it as an ArrayList, a HashSet or a HashMap");
     }
 
     static final class UnmodifiableArrayList<E> extends AbstractList<E> implements RandomAccess {

@@ -152,7 +152,8 @@ public final class UnreadValues {
         String text = protocol.name() + " [" + entityId + "] executed " + WireNames.displayName(request)
                 + ", but the reply has a value in the component " + unread.get().name() + " of "
                 + unread.get().recordName() + ", which this release lacks and would erase by sending that record back;"
-                + " retry on the release that has the component, or " + unread.get().dropRemedy();
+                + " retry on the release that has the component, or "
+                + unread.get().dropRemedy();
         boolean isQuery = protocol.queryNames().contains(WireNames.nameOf(request));
         EntityException refusal = EntityException.of(
                 FailureReason.UNAVAILABLE, isQuery ? RequestOutcome.NOT_APPLIED : RequestOutcome.APPLIED, text);

@@ -105,7 +105,7 @@ public final class NodeConfig {
         SortedSet<String> roles = new TreeSet<>(settings.roles());
         roles.addAll(settings.hosting().roles());
         roles.add(ReleaseRoles.protocolRole(protocolHash));
-        EntityTypeAccess.applyCodeRoleOf(protocol).ifPresent(roles::add);
+        roles.addAll(EntityTypeAccess.applyCodeRoleOf(protocol).stream().toList());
         roles.add(MessageRoles.limitRole(merged));
         roles.addAll(replicationRoles(merged));
         required.put(ROLES, List.copyOf(roles));

@@ -49,6 +49,10 @@ class UnmodifiableStateTest {
 
     record Concrete(ArrayList<String> tags) {}
 
+    static final class PersistentTags extends ArrayList<String> {
+        private static final long serialVersionUID = 1L;
+    }
+
     record Converted(Pile<Line> lines) {}
 
     @WireBean
@@ -185,7 +189,15 @@ class UnmodifiableStateTest {
         Line line = new Line(List.of());
 
         assertThat(codecOf(line).encodeForStorage(line).size())
-                .isEqualTo(codecOf(line).encodeForStorage(new Line(new ArrayList<>())).size() + 1);
+                .isEqualTo(codecOf(line)
+                                .encodeForStorage(new Line(new ArrayList<>()))
+                                .size()
+                        + 1);
+    }
+
+    @Test
+    void the_name_of_a_class_does_not_make_it_unmodifiable() {
+        assertThat(isModifiable(restart(new Line(new PersistentTags())).tags())).isTrue();
     }
 
     @Test

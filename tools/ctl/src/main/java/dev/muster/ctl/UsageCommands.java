@@ -75,14 +75,17 @@ final class UsageCommands {
         Set<String> types = new TreeSet<>();
         for (JsonNode row : rows) {
             double copyMillis = row.path("copyMillis").asDouble();
-            if (copyMillis >= MIN_ADVISED_COPY_MILLIS && copyMillis > row.path("handlerMillis").asDouble() / 2) {
+            if (copyMillis >= MIN_ADVISED_COPY_MILLIS
+                    && copyMillis > row.path("handlerMillis").asDouble() / 2) {
                 types.add(row.path("type").asText());
             }
         }
         for (String type : types) {
             ctl.terminal().printLine("");
-            ctl.terminal().printLine(type + " spends its time on copies of its mutable state. Use unmodifiable collections, or"
-                    + " register it with EntitySettings.withUncheckedState().");
+            ctl.terminal()
+                    .printLine(
+                            type + " spends its time on copies of its mutable state. Use unmodifiable collections, or"
+                                    + " register it with EntitySettings.withUncheckedState().");
         }
     }
 }

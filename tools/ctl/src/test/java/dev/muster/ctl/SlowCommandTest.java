@@ -43,13 +43,17 @@ class SlowCommandTest {
                 .start()) {
             CompletableFuture<Void> load = CompletableFuture.runAsync(() -> {
                 while (isLoaded.get()) {
-                    node.entity(Index.class, "a").ask(new Index.Find(1), Shop.PATIENCE).toCompletableFuture().join();
+                    node.entity(Index.class, "a")
+                            .ask(new Index.Find(1), Shop.PATIENCE)
+                            .toCompletableFuture()
+                            .join();
                 }
             });
 
             try {
                 await().atMost(Shop.PATIENCE)
-                        .untilAsserted(() -> assertThat(CtlRun.at(node.webAddress(), "slow").out())
+                        .untilAsserted(() -> assertThat(
+                                        CtlRun.at(node.webAddress(), "slow").out())
                                 .contains("COPY-MS", "Index spends its time on copies", "withUncheckedState()"));
             } finally {
                 isLoaded.set(false);
