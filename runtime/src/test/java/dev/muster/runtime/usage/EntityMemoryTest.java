@@ -239,6 +239,7 @@ class EntityMemoryTest {
     }
 
     @Test
+    @SuppressWarnings("try") // The lock only has to be held.
     void locks_and_workflows_work_beside_a_type_that_is_refused() {
         assertThatExceptionOfType(Overloaded.class)
                 .isThrownBy(() -> IntStream.range(0, 100).forEach(number -> load("c" + number)));
