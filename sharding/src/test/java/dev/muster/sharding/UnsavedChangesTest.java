@@ -124,6 +124,28 @@ class UnsavedChangesTest {
         }
     }
 
+    static final class Twins extends DurableEntity<Twins, Queue.Jobs> {
+        record Share() implements Request<Twins, Void> {}
+
+        Twins() {
+            super(new Queue.Jobs(List.of(), List.of()));
+            on(Share.class, share -> {
+                List<String> both = new ArrayList<>(List.of("a"));
+                return save(new Queue.Jobs(both, both)).thenDone();
+            });
+        }
+    }
+
+    @Test
+    void an_unchecked_state_that_is_replaced_may_have_one_list_in_two_places() {
+        EntityKit<Twins> kit =
+                EntityKit.of(Twins::new, "a", EntitySettings.defaults().withUncheckedState());
+
+        kit.ask(new Twins.Share());
+
+        assertThat(kit.state()).isEqualTo(new Queue.Jobs(List.of("a"), List.of("a")));
+    }
+
     @ParameterizedTest
     @EnumSource
     void a_request_fails_if_its_change_is_not_stored(Ending ending) {

@@ -317,11 +317,13 @@ public final class EntityBehavior {
     }
 
     /** Returns the state that a write stores, and with which the entity then continues. */
+    @SuppressWarnings("ReferenceEquality") // Without a guard, only saving the same object shows a change in place.
     private Object toStoredState(Object next) {
-        return durableProtocol == null
-                ? next
-                : durableProtocol.toRestartedState(
-                        next, stateGuard == null || stateGuard.hasChanged() ? Use.CHANGED_STATE : Use.COPIED_STATE);
+        if (durableProtocol == null) {
+            return next;
+        }
+        boolean isChangedInPlace = stateGuard == null ? next == state : stateGuard.hasChanged();
+        return durableProtocol.toRestartedState(next, isChangedInPlace ? Use.CHANGED_STATE : Use.COPIED_STATE);
     }
 
     /** Returns the state to the entity's own code, which may change it in place. */

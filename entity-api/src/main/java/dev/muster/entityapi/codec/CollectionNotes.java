@@ -229,7 +229,11 @@ public final class CollectionNotes {
     }
 
     private static @Nullable Object restore(@Nullable Object value, JavaType type, CollectionKinds kinds) {
-        if (value == null || kinds.runs().isEmpty() || !appliesTo(type, Scope.STATE)) {
+        // The entry of a map with records as keys is itself a record, whose own note has been applied already.
+        if (value == null
+                || kinds.runs().isEmpty()
+                || !appliesTo(type, Scope.STATE)
+                || UnmodifiableCollections.contains(value)) {
             return value;
         } else if (value instanceof Optional<?> optional) {
             return optional.map(content ->

@@ -67,6 +67,7 @@ final class PlainDecoder {
     /** The readers of components. A record can contain itself. After construction, only {@link #ofLeaf} adds any. */
     private final Map<JavaType, Reader> records = new HashMap<>();
 
+    private final boolean keepsUnmodifiable;
     private final Reader root;
 
     @FunctionalInterface
@@ -78,7 +79,8 @@ final class PlainDecoder {
     @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
     private record Property(byte[] key, Reader value, byte @Nullable [] expendableNote) {}
 
-    PlainDecoder(JavaType type) {
+    PlainDecoder(JavaType type, boolean keepsUnmodifiable) {
+        this.keepsUnmodifiable = keepsUnmodifiable;
         this.root = of(type);
     }
 
@@ -259,7 +261,7 @@ final class PlainDecoder {
         return reader;
     }
 
-    private static Object readRecord(Constructor<?> constructor, List<Property> properties, CborCursor in, int depth) {
+    private Object readRecord(Constructor<?> constructor, List<Property> properties, CborCursor in, int depth) {
         @Nullable Object[] arguments = new Object[properties.size()];
         for (int index = 0; index < arguments.length; index++) {
             Property property = properties.get(index);
@@ -269,7 +271,7 @@ final class PlainDecoder {
             }
             require(in.trySkip(property.key()));
             in.trySkip(PRESENCE_MARK);
-            boolean isUnmodifiable = in.trySkip(UNMODIFIABLE_MARK);
+            boolean isUnmodifiable = in.trySkip(UNMODIFIABLE_MARK) && keepsUnmodifiable;
             Object value = property.value().read(in, depth);
             arguments[index] = isUnmodifiable ? UnmodifiableCollections.of(value) : value;
         }

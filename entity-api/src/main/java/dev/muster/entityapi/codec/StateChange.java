@@ -42,11 +42,21 @@ public record StateChange(Object before, Object changed) {
         List<?> old = partsOf(before, changed);
         List<?> now = partsOf(changed, changed);
         List<?> next = partsOf(after, changed);
-        if (old != null && now != null && next != null && old.size() == now.size() && now.size() == next.size()) {
+        if (old != null && now != null && next != null && old.size() <= now.size() && now.size() <= next.size()) {
             return IntStream.range(0, now.size())
-                    .allMatch(index -> isKept(old.get(index), now.get(index), next.get(index)));
+                    .allMatch(index -> index < old.size()
+                            ? isKept(old.get(index), now.get(index), next.get(index))
+                            : isAddedToo(now.get(index), next.get(index)));
         }
         return BeanValues.hasSameContent(changed, before) || BeanValues.hasSameContent(changed, after);
+    }
+
+    /** A mutable element may have been created lazily, and then have been changed by the events. */
+    private static boolean isAddedToo(@Nullable Object added, @Nullable Object after) {
+        return BeanValues.hasSameContent(added, after)
+                || (added != null
+                        && !SchemaDescriber.isDeeplyImmutable(
+                                WireCodec.typeFactory().constructType(added.getClass())));
     }
 
     /** Returns the elements of a list, or the components of a record of the same class as {@code sample}. */

@@ -64,6 +64,7 @@ public final class TypeCodec {
     private volatile @Nullable Boolean hasSortedParts;
     private volatile @Nullable PlainValues plainValues;
     private volatile @Nullable PlainDecoder plainDecoder;
+    private volatile @Nullable PlainDecoder modifiableDecoder;
 
     /** Creates a codec; {@code description} identifies its values in error messages. */
     TypeCodec(JavaType type, String description) {
@@ -412,7 +413,7 @@ public final class TypeCodec {
     Object tryDecodePlain(Cbor encoded) {
         PlainDecoder cached = plainDecoder;
         if (cached == null) {
-            cached = new PlainDecoder(type);
+            cached = new PlainDecoder(type, true);
             plainDecoder = cached;
         }
         Object value = cached.tryDecode(encoded);
@@ -487,7 +488,15 @@ public final class TypeCodec {
 
     /** Is like {@link #read}, but all collections are modifiable. */
     public Decoded readModifiable(String storedName, Cbor encoded) {
-        return read(reader().withAttribute(Scope.class, Scope.MESSAGE), storedName, encoded);
+        PlainDecoder cached = modifiableDecoder;
+        if (cached == null) {
+            cached = new PlainDecoder(type, false);
+            modifiableDecoder = cached;
+        }
+        Object value = cached.tryDecode(encoded);
+        return value == PlainDecoder.UNDECODED
+                ? read(reader().withAttribute(Scope.class, Scope.MESSAGE), storedName, encoded)
+                : new Decoded(storedName).withValue(value);
     }
 
     /** Decodes a value with the {@link ChangeDetector}. A failure is reported as a change. */

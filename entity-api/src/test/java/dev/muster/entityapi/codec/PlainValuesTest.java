@@ -154,7 +154,7 @@ class PlainValuesTest {
             TypeCodec writer = TypeCodec.of(typeOf(Holder.class, drawn.type()), "the value");
             // Another type stands for another release.
             JavaType readAs = random.nextInt(4) == 0 ? typeOf(Holder.class, draw(1).type()) : writer.type();
-            PlainDecoder decoder = new PlainDecoder(readAs);
+            PlainDecoder decoder = new PlainDecoder(readAs, true);
             for (int count = 0; count < 10; count++) {
                 try {
                     byte[] bytes =

@@ -33,6 +33,8 @@ class UnmodifiableStateTest {
             SortedSet<String> sorted,
             Map<String, Long> ranks) {}
 
+    record ByLine(Map<Line, Map<String, List<String>>> tags) {}
+
     record Defensive(List<String> items) {
         @Override
         public List<String> items() {
@@ -141,6 +143,30 @@ class UnmodifiableStateTest {
                 .containsOnly(false);
         assertThat(modifiabilityOf(restarted.mixed().get("open"), restarted.mixed()))
                 .containsOnly(true);
+    }
+
+    @Test
+    void a_map_with_records_as_keys_keeps_its_nested_collections_unmodifiable() {
+        Line key = new Line(List.of("a"));
+        ByLine state = new ByLine(Map.of(key, Map.of("b", List.of("c"))));
+
+        ByLine restarted = restart(state);
+
+        assertThat(restarted).isEqualTo(state);
+        assertThat(modifiabilityOf(
+                        restarted.tags().get(key).get("b"), restarted.tags().get(key), restarted.tags()))
+                .containsOnly(false);
+    }
+
+    @Test
+    void a_reader_other_than_the_entity_may_modify_its_copy() {
+        Line stored = new Line(List.of("a"));
+        TypeCodec codec = codecOf(stored);
+
+        Line copy =
+                (Line) codec.readModifiable("", codec.encodeForStorage(stored)).valueEvenIfPartial();
+
+        assertThat(isModifiable(copy.tags())).isTrue();
     }
 
     @Test
