@@ -37,6 +37,7 @@ class ErasuresCommandTest {
 
             public Tab() {
                 super(0L);
+                applyVersion(1); // It keeps the snapshots of the new release.
                 on(Pay.class, pay -> persist(new Paid(state() + 1)).thenDone());
                 on(Erase.class, erase -> forget().thenDone());
                 on(Count.class, count -> reply(state()));
