@@ -13,6 +13,8 @@ final class ChangeScenarios {
     /** How long the load runs before a change, and after the cluster has recovered from it. */
     private static final Duration LOAD_MARGIN = Duration.ofSeconds(3);
 
+    private static final Duration WRITE_TIME = Duration.ofSeconds(10);
+
     private final HostedCluster cluster;
     private final ClusterReport report;
     private final RunSettings settings;
@@ -28,7 +30,7 @@ final class ChangeScenarios {
         this.settings = settings;
     }
 
-    /** Kills a quarter of the nodes, including the oldest. */
+    /** Kills a quarter of the nodes, including the oldest, and then starts as many again. */
     void kill(int size) throws IOException, InterruptedException {
         cluster.launchJvm();
         form("kill", size);
@@ -36,23 +38,17 @@ final class ChangeScenarios {
             report.addNote("the oldest node was not among the killed ones");
         }
         measureChange("kill: a quarter of " + size, cluster::killSecondJvm);
+        measureChange("kill: back to " + size, () -> cluster.start(size - cluster.size()));
     }
 
-    /** Stops a quarter of the nodes, starts as many again, and then stops all but three. */
+    /** Measures the load alone, stops a quarter of the nodes, starts as many again, and then stops all but three. */
     void scale(int size) throws IOException, InterruptedException {
         form("scale", size);
+        measureWrites("scale: " + size + " nodes");
         measureChange("scale: stop " + size / 4 + " of " + size, cluster::stopQuarter);
         measureChange("scale: back to " + size, () -> cluster.start(size / 4));
         measureChange(
                 "scale: from " + size + " to " + HostedCluster.SEEDS, () -> cluster.shrinkTo(HostedCluster.SEEDS));
-    }
-
-    /** Grows from three quarters of the size to all of it, and shrinks back. */
-    void crdt(int size) throws IOException, InterruptedException {
-        int smaller = size - size / 4;
-        form("crdt", smaller);
-        measureChange("crdt: from " + smaller + " to " + size, () -> cluster.growTo(size, started -> {}));
-        measureChange("crdt: from " + size + " to " + smaller, cluster::stopQuarter);
     }
 
     /** Starves all nodes of CPU time. The recovery is timed from the end of the starvation. */
@@ -72,17 +68,46 @@ final class ChangeScenarios {
     private void form(String mode, int size) throws IOException, InterruptedException {
         try {
             cluster.growTo(size, started -> report.progress(started + " nodes have started"));
+            MessageCounts formed = cluster.countMessages();
             cluster.awaitAnswers();
+            report.addMessages(
+                    mode + ": form " + size,
+                    "messages to ask all entities",
+                    cluster.countMessages().minus(formed));
         } finally {
             report.addHealth(mode + ": form " + size, cluster);
         }
     }
 
+    /** The first writes activate entities and open connections, so they are not measured. */
+    private void measureWrites(String cell) throws IOException, InterruptedException {
+        cluster.startLoad(settings.rate());
+        Thread.sleep(LOAD_MARGIN.toMillis());
+        cluster.stopLoad();
+        cluster.awaitConvergence();
+
+        MessageCounts earlier = cluster.countMessages();
+        cluster.startLoad(settings.rate());
+        Thread.sleep(WRITE_TIME.toMillis());
+        int writes = cluster.stopLoad();
+        addConvergence(cell);
+        MessageCounts messages = cluster.countMessages().minus(earlier);
+        report.addMessages(cell, "messages", messages);
+        report.add(cell, "replication messages per write", (double) messages.of(MessageKind.REPLICATION) / writes);
+        addAsks(cell);
+        report.addHealth(cell, cluster);
+    }
+
     private void measureChange(String cell, Step change) throws IOException, InterruptedException {
         runUnderLoad(cell, () -> {
+            MessageCounts earlier = cluster.countMessages();
             long startNanos = System.nanoTime();
-            addTime(cell, "s to make the change", startNanos, change);
-            measureRecovery(cell, startNanos);
+            try {
+                addTime(cell, "s to make the change", startNanos, change);
+                measureRecovery(cell, startNanos);
+            } finally {
+                report.addMessages(cell, "messages", cluster.countMessages().minus(earlier));
+            }
         });
     }
 

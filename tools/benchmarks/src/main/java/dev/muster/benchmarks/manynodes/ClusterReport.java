@@ -5,6 +5,7 @@ import dev.muster.benchmarks.measure.ResultSheet;
 import dev.muster.benchmarks.process.NamedValues;
 import java.io.IOException;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Adds the figures of one cluster to the result sheet, and prints each of them at once. Not thread safe. */
 final class ClusterReport {
@@ -35,6 +36,15 @@ final class ClusterReport {
                 .map(figure -> " (" + figure.firstSubject() + "/" + subject + " " + figure.ratioTo(subject) + ")")
                 .collect(Collectors.joining());
         progress(cell + ", " + name + ": " + Figure.formatValue(value) + ratio);
+    }
+
+    /** Adds the total, and prints the count of each kind and of the most frequent types. */
+    void addMessages(String cell, String name, MessageCounts messages) {
+        add(cell, name, messages.total());
+        progress(Stream.of(MessageKind.values())
+                .map(kind -> kind.label() + " " + messages.of(kind))
+                .collect(Collectors.joining(", ", "  by kind: ", "")));
+        progress("  most frequent: " + messages);
     }
 
     void addHealth(String cell, HostedCluster cluster) throws IOException, InterruptedException {

@@ -47,6 +47,7 @@ final class GrowthScenario {
 
     private void grow(String cell, int size) throws IOException, InterruptedException {
         ResourceUsage before = ResourceUsage.read(cluster.mainPid());
+        MessageCounts earlier = cluster.countMessages();
         cluster.growTo(size, started -> report.progress(started + " nodes have started"));
         ResourceUsage used = ResourceUsage.read(cluster.mainPid()).minus(before);
         formingSeconds += used.seconds();
@@ -54,7 +55,11 @@ final class GrowthScenario {
         report.add(cell, "s to form", formingSeconds);
         report.add(cell, "CPU s to form", formingCpuSeconds);
 
+        MessageCounts formed = cluster.countMessages();
+        report.addMessages(cell, "messages to grow to this size", formed.minus(earlier));
         cluster.awaitAnswers();
+        report.addMessages(
+                cell, "messages to ask all entities", cluster.countMessages().minus(formed));
         if (cluster.hasLedger()) {
             cluster.incrementAllEntities();
             report.addAudit(cell, cluster);

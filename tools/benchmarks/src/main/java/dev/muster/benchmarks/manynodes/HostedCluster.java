@@ -11,11 +11,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * The parent's handle to a cluster whose nodes run in one or two {@link NodeHost} JVMs. The main JVM runs the load. If
@@ -28,7 +30,7 @@ final class HostedCluster implements AutoCloseable {
      * The compiler threads must not end, because their CPU time is subtracted. Without a lock directory, nodes cannot
      * prove each other's exit, as on separate hosts.
      */
-    static final List<String> JVM_FLAGS = List.of(
+    private static final List<String> JVM_FLAGS = List.of(
             "-Xmx6g",
             "-XX:+UseG1GC",
             "-XX:-UseDynamicNumberOfCompilerThreads",
@@ -50,13 +52,17 @@ final class HostedCluster implements AutoCloseable {
     private final NamedValues params;
     private final Path directory;
     private final Duration commandTimeout;
+    private final List<String> jvmFlags;
+    private final Map<Long, MessageCounts> messagesByPid = new HashMap<>();
     private int nextPort = FIRST_PORT;
 
     /** Creates a cluster without JVMs, which keeps its store and logs in {@code directory}. */
     HostedCluster(BuildVariant variant, RunSettings settings, Path directory) {
         this.variant = variant;
         this.directory = directory;
+        jvmFlags = jvmFlags(settings);
         params = NamedValues.empty()
+                .with("tuned", settings.isTuned())
                 .with("subject", variant.subject())
                 .with("entities", settings.entities())
                 .with("limit", settings.limit().toSeconds())
@@ -65,10 +71,16 @@ final class HostedCluster implements AutoCloseable {
         commandTimeout = settings.limit().multipliedBy(2).plusSeconds(30);
     }
 
+    static List<String> jvmFlags(RunSettings settings) {
+        return settings.isTuned()
+                ? Stream.concat(JVM_FLAGS.stream(), JvmTuning.FLAGS.stream()).toList()
+                : JVM_FLAGS;
+    }
+
     /** Starts the main JVM, or the second one if that is running. */
     void launchJvm() throws IOException, InterruptedException {
         Path log = directory.resolve("jvm-" + jvms.size() + ".log");
-        BenchProcess jvm = variant.start(NodeHost.class, JVM_FLAGS, params.with("log", log));
+        BenchProcess jvm = variant.start(NodeHost.class, jvmFlags, params.with("log", log));
         jvms.add(jvm);
         jvm.awaitReady();
     }
@@ -183,8 +195,9 @@ final class HostedCluster implements AutoCloseable {
         jvms.get(0).ask("start-load", NamedValues.empty().with("rate", rate), commandTimeout);
     }
 
-    void stopLoad() throws IOException, InterruptedException {
-        ask("stop-load");
+    /** Returns the number of replicated writes since the load started. */
+    int stopLoad() throws IOException, InterruptedException {
+        return ask("stop-load").getInt("writes");
     }
 
     /** Returns the results of {@link ReplicatedLoad#awaitConvergence}. */
@@ -203,6 +216,15 @@ final class HostedCluster implements AutoCloseable {
                 .map(ClusterHealth::fromValues)
                 .reduce(ClusterHealth::plus)
                 .orElseThrow();
+    }
+
+    /** Returns the messages that all nodes have sent so far. A killed JVM's are those of the last call before. */
+    MessageCounts countMessages() throws IOException, InterruptedException {
+        List<NamedValues> replies = askAll("messages", NamedValues.empty());
+        for (int index = 0; index < replies.size(); index++) {
+            messagesByPid.put(jvms.get(index).pid(), MessageCounts.fromValues(replies.get(index)));
+        }
+        return messagesByPid.values().stream().reduce(MessageCounts::plus).orElseThrow();
     }
 
     @Override

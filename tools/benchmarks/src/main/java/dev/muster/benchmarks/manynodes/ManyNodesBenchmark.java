@@ -15,7 +15,7 @@ import java.util.List;
 /** The {@code many-nodes} case. Runs each chosen scenario on a new cluster, and continues after a collapse. */
 public final class ManyNodesBenchmark {
     private static final List<String> SUBJECTS = List.of("muster", "pekko");
-    private static final List<String> MODES = List.of("form", "idle", "kill", "scale", "crdt", "starve");
+    private static final List<String> MODES = List.of("form", "idle", "kill", "scale", "starve");
     private static final int MIN_NODES = 4;
     private static final int MAX_NODES = 256;
 
@@ -53,7 +53,7 @@ public final class ManyNodesBenchmark {
         List<BuildVariant> variants =
                 BuildVariant.fromOptions(options, Defaults.always(String.join(",", SUBJECTS)), SUBJECTS);
         sheet.setColumnOrder(variants.stream().map(BuildVariant::label).toList());
-        sheet.addNote("nodes share a JVM with " + String.join(" ", HostedCluster.JVM_FLAGS)
+        sheet.addNote("nodes share a JVM with " + String.join(" ", HostedCluster.jvmFlags(settings))
                 + "; CPU time excludes the JIT compilers");
         if (modes.contains("idle") && !Boolean.getBoolean("muster.bench.own-network")) {
             sheet.addNote("the run has no network namespace of its own, so packets include all loopback traffic");
@@ -71,9 +71,8 @@ public final class ManyNodesBenchmark {
         }
         for (String mode : modes) {
             switch (mode) {
-                case "kill" -> runChange(mode, variants, "64", ChangeScenarios::kill);
-                case "scale" -> runChange(mode, variants, "64", ChangeScenarios::scale);
-                case "crdt" -> runChange(mode, variants, "36", ChangeScenarios::crdt);
+                case "kill" -> runChange(mode, variants, "36", ChangeScenarios::kill);
+                case "scale" -> runChange(mode, variants, "36", ChangeScenarios::scale);
                 case "starve" -> runChange(mode, variants, "16", ChangeScenarios::starve);
                 default -> {} // The growth above has covered form and idle.
             }

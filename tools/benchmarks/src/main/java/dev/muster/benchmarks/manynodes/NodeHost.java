@@ -1,9 +1,11 @@
 package dev.muster.benchmarks.manynodes;
 
+import com.typesafe.config.ConfigFactory;
 import dev.muster.benchmarks.process.ChildCommandServer;
 import dev.muster.benchmarks.process.NamedValues;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -11,6 +13,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -19,12 +22,14 @@ public final class NodeHost {
     static final String ADDRESS = "127.0.0.1";
 
     private static final long HEALTH_INTERVAL_MILLIS = 50;
+    private static final long PRIORITY_INTERVAL_MILLIS = 250;
 
     private final ScheduledExecutorService healthThread = Executors.newSingleThreadScheduledExecutor();
     private final ScheduledExecutorService loadThread = Executors.newSingleThreadScheduledExecutor();
     private final Poller poller;
     private final int entities;
     private final Path dataDirectory;
+    private final AtomicInteger writes = new AtomicInteger();
     private Future<?> steadyLoad = CompletableFuture.completedFuture(null);
 
     private NodeHost(NamedValues params) {
@@ -38,9 +43,25 @@ public final class NodeHost {
         NamedValues params = NamedValues.parse(arguments[0]);
         System.setProperty("muster.bench.log", params.getString("log"));
         System.setProperty("logback.configurationFile", "warnings.xml");
+        countMessages();
         NodeHost host = new NodeHost(params);
+        if (Boolean.parseBoolean(params.getString("tuned"))) {
+            Future<?> unused = host.healthThread.scheduleWithFixedDelay(
+                    JvmTuning::prioritizeThreads, 0, PRIORITY_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+        }
         ChildCommandServer.serve(
                 params.getString("subject").equals("muster") ? host::musterCommands : host::pekkoCommands);
+    }
+
+    /** Adds the counter to the instruments of every actor system that starts afterward. */
+    private static void countMessages() {
+        String path = "pekko.remote.artery.advanced.instruments";
+        List<String> instruments = new ArrayList<>(ConfigFactory.load().getStringList(path));
+        instruments.add(MessageCounter.class.getName());
+        for (int index = 0; index < instruments.size(); index++) {
+            System.setProperty(path + "." + index, instruments.get(index));
+        }
+        ConfigFactory.invalidateCaches();
     }
 
     private ChildCommandServer pekkoCommands() {
@@ -62,6 +83,7 @@ public final class NodeHost {
                         request -> startLoad(request.getInt("rate"), () -> {
                             keyed.incrementAnyEntity();
                             replicated.write();
+                            writes.incrementAndGet();
                         }))
                 .on("stop-load", request -> stopLoad())
                 .on("converge", request -> replicated.awaitConvergence())
@@ -89,6 +111,7 @@ public final class NodeHost {
                     return NamedValues.empty();
                 })
                 .on("oldest", request -> NamedValues.empty().with("port", nodes.oldestPort()))
+                .on("messages", request -> MessageCounter.read().toValues())
                 .on("health", request -> nodes.takeHealth().toValues());
     }
 
@@ -104,7 +127,7 @@ public final class NodeHost {
         if (!loadThread.submit(() -> load.cancel(false)).get()) {
             load.get();
         }
-        return NamedValues.empty();
+        return NamedValues.empty().with("writes", writes.getAndSet(0));
     }
 
     static String formatPorts(List<Integer> ports) {

@@ -55,7 +55,8 @@ record PekkoNode(ActorSystem system, ClusterSharding sharding) implements Hosted
             settings.put(
                     path,
                     ConfigFactory.load().getStringList(path).stream()
-                            .filter(className -> !className.startsWith("dev.muster."))
+                            .filter(className -> !className.startsWith("dev.muster.")
+                                    || className.equals(MessageCounter.class.getName()))
                             .toList());
         }
         return ConfigFactory.parseMap(settings);

@@ -4,6 +4,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Key-value pairs on one line, such as {@code rate=12.5 sent=100}, which carry the parameters and results of commands
@@ -47,6 +48,10 @@ public final class NamedValues {
             throw new IllegalArgumentException("Missing value " + name + " in [" + this + "]");
         }
         return value;
+    }
+
+    public Set<String> names() {
+        return values.keySet();
     }
 
     public int getInt(String name) {
