@@ -40,7 +40,7 @@ final class ClusterReport {
 
     /** Adds the total, and prints the count of each kind and of the most frequent types. */
     void addMessages(String cell, String name, MessageCounts messages) {
-        add(cell, name, messages.total());
+        add(cell, name, (double) messages.total());
         progress(Stream.of(MessageKind.values())
                 .map(kind -> kind.label() + " " + messages.of(kind))
                 .collect(Collectors.joining(", ", "  by kind: ", "")));
