@@ -50,6 +50,7 @@ public final class ConnectionMonitor implements Extension {
     private final LongAdder lateMessages = new LongAdder();
     private final LongAdder slowTicks = new LongAdder();
     private final OverloadDetector overload;
+    private final LossReporter losses;
     /** Confined to the tick. */
     private final CheckBudget budget = new CheckBudget();
 
@@ -61,6 +62,7 @@ public final class ConnectionMonitor implements Extension {
     private ConnectionMonitor(ExtendedActorSystem system) {
         this.system = system;
         this.overload = OverloadDetector.of(system);
+        this.losses = new LossReporter(system, this);
     }
 
     public static ConnectionMonitor of(ClassicActorSystemProvider system) {
@@ -105,6 +107,10 @@ public final class ConnectionMonitor implements Extension {
 
     void onHeard(Address peer) {
         gate.onHeard(peer);
+    }
+
+    LossReporter losses() {
+        return losses;
     }
 
     void onLateMessage() {
@@ -152,7 +158,7 @@ public final class ConnectionMonitor implements Extension {
     }
 
     /** Sends a frame on one of the connections. Only an actor selection puts it on the control connection. */
-    private void send(PeerConnections peer, Connection connection, ControlFrame frame) {
+    void send(PeerConnections peer, Connection connection, ControlFrame frame) {
         String path = peer.peer.address() + NOBODY;
         if (connection.isControl) {
             system.actorSelection(path).tell(frame, ActorRef.noSender());

@@ -37,6 +37,7 @@ public final class ConnectionStamps extends RemoteInstrument {
     private static final int CONTROL_FLAG = 1;
     private static final int REQUEST_FLAG = 2;
     private static final int ANSWER_FLAG = 4;
+    private static final int LOSS_FLAG = 8;
 
     private final ConnectionMonitor monitor;
     /** The connection of the message that is being written. */
@@ -90,7 +91,9 @@ public final class ConnectionStamps extends RemoteInstrument {
         connection.isSerializing = true;
         buffer.putLong(monitor.selfUid())
                 .putInt((int) peer.peer.uid())
-                .put((byte) (kind | (connection.isControl ? CONTROL_FLAG : 0)))
+                .put((byte) (kind
+                        | (content == LossReporter.REPORT ? LOSS_FLAG : 0)
+                        | (connection.isControl ? CONTROL_FLAG : 0)))
                 .putShort((short) generation)
                 .putInt(kind == 0 ? connection.sent.incrementAndGet() : connection.sent.get())
                 .putInt(peer.control.received.get())
@@ -125,13 +128,19 @@ public final class ConnectionStamps extends RemoteInstrument {
             return;
         }
         PeerConnections.raise(connection.peerGeneration, latest + ahead);
-        PeerConnections.raise(connection.received, buffer.getInt());
+        int number = buffer.getInt();
+        if (!connection.isControl) {
+            monitor.losses()
+                    .onStamp(peer, number, (flags & (REQUEST_FLAG | ANSWER_FLAG)) == 0, (flags & LOSS_FLAG) != 0);
+        }
+        PeerConnections.raise(connection.received, number);
         peer.control.onAcknowledged(buffer.getInt());
         peer.messages.onAcknowledged(buffer.getInt());
         if (!peer.wasHeard.get()) {
             peer.wasHeard.set(true);
             peer.sendsStamps = true;
             monitor.onHeard(peer.peer.address());
+            monitor.losses().onHeard(peer);
         }
         if ((flags & ANSWER_FLAG) != 0) {
             peer.hasAnswered.set(true);

@@ -11,6 +11,7 @@ final class PeerConnections {
     final UniqueAddress peer;
     final Connection control;
     final Connection messages;
+    final LossCheck lossCheck = new LossCheck();
 
     /** A peer that sends no stamps acknowledges nothing. */
     volatile boolean sendsStamps;

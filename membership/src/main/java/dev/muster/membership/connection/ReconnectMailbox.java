@@ -50,6 +50,7 @@ public final class ReconnectMailbox implements MailboxType, ProducesMessageQueue
             if (envelope.message() instanceof Admitted admitted) {
                 queue.enqueue(manager, admitted.attempt());
             } else if (envelope.message() instanceof Tcp.Connect connect) {
+                monitor.losses().watch(envelope.sender(), connect.remoteAddress());
                 monitor.onAttempt(
                         connect.remoteAddress(), () -> manager.tell(new Admitted(envelope), ActorRef.noSender()));
             } else {
