@@ -9,7 +9,7 @@ import java.time.Duration;
  * @param flushInterval how long local writes are batched before they are sent. A shorter interval makes writes visible
  *     on other nodes sooner; a longer one combines more writes into each message. 1 ms to 10 s; default 20 ms.
  * @param retransmitAfter how long to wait for an acknowledgment before resending. The wait grows to eight times this
- *     value for a member that does not respond. Set it above the 99th percentile of the round-trip time. From
+ *     value for a member that does not respond. Set it above the 99th percentile of the round-trip time. With more than nine members, it is also the time between two batches of relayed changes. From
  *     {@code flushInterval} to 1 minute; default 300 ms.
  * @param digestInterval how often this node compares digests with each peer to repair differences that deltas missed
  *     (anti-entropy). The interval grows to four times this value while no differences are found. From

@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,11 +59,17 @@ final class BoundedCounterRights {
         pendingTakes.put(requestId, new PendingTake(nowNanos, key, amount, timeout));
     }
 
-    boolean isWaiting() {
-        return !pendingTakes.isEmpty();
-    }
-
-    void tick(long nowNanos, Collection<Neighbor> neighbors, List<AddressedMessage> outgoing) {
+    /**
+     * Sends the due requests for rights.
+     *
+     * @param sendAccount sends this node's writes to the shard ahead of a request, because a donor gives rights only to
+     *     an account that it has received
+     */
+    void tick(
+            long nowNanos,
+            Collection<Neighbor> neighbors,
+            ObjIntConsumer<Neighbor> sendAccount,
+            List<AddressedMessage> outgoing) {
         for (PendingTake take : pendingTakes.values()) {
             BoundedCounter counter = readCounter(take.key);
             long missing = take.amount - counter.rights(selfUid);
@@ -71,6 +78,7 @@ final class BoundedCounterRights {
                     take.nextRequestNanos = nowNanos + retryIntervalNanos;
                     selectDonor(take, counter, neighbors).ifPresent(neighbor -> {
                         take.askedMembers.add(neighbor.node);
+                        sendAccount.accept(neighbor, take.key.shard());
                         outgoing.add(new AddressedMessage(
                                 neighbor.node, new ReplicationMessage.RightsRequest(take.key.name(), missing)));
                     });

@@ -54,6 +54,7 @@ final class ContextQueries {
 
     /** Sends the scheduled queries, to each neighbor at most once per interval. */
     void tick(long nowNanos, Collection<Neighbor> neighbors, List<AddressedMessage> outgoing) {
+        neighbors.forEach(neighbor -> neighbor.backlog.scheduleQueries(neighbor.reports.shardsToQuery));
         List<Neighbor> due = neighbors.stream()
                 .filter(neighbor ->
                         !neighbor.reports.shardsToQuery.isEmpty() && nowNanos - neighbor.nextQueryNanos >= 0)
@@ -127,6 +128,9 @@ final class ContextQueries {
             from.reports.shardsToQuery.clear(shard);
             from.queue.setNeighborJoining(reply.isJoining());
             join.onContextReply(from.node, shard, reply);
+            if (!reply.isJoining()) { // A joining node fetches its data from one member.
+                from.backlog.onReported(shard);
+            }
         }
     }
 }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * The anti-entropy protocol, which finds the shards in which this node and a neighbor differ. {@link ShardFetches} and
  * {@link DigestChecks} repair what delta propagation missed, and {@link ReplicationMessage} describes the exchange.
  *
- * <p>A mismatch must appear in two consecutive summaries before it is investigated, because a single one is usually a
+ * <p>In a small cluster, a mismatch must appear in two consecutive summaries before it is investigated, because a single one is usually a
  * write in flight. Only peers compare their data. Other members exchange summaries only until they are in sync about
  * departed replicas.
  *
@@ -41,7 +41,7 @@ final class CrdtAntiEntropy {
      */
     private static final int QUIET_ROUNDS_PER_DOUBLING = 4;
 
-    /** Busy shards always differ, so their digests are compared only once in this many summary intervals. */
+    /** Busy shards always differ, so their digests are compared only once in this many summary intervals, and with many neighbors once in this many comparisons. */
     private static final int INTERVALS_PER_DIGEST_CHECK = 5;
 
     /** The summary interval grows by its own length for each further group of this many neighbors. */
@@ -49,6 +49,12 @@ final class CrdtAntiEntropy {
 
     private static final int MAX_INTERVAL_FACTOR = 8;
     private static final int SUMMARIES_PER_INTERVAL = 4;
+
+    /** A node with many neighbors compares its data with one peer in this many summary intervals. */
+    private static final int INTERVALS_PER_COMPARISON = 2;
+
+    /** The hash of a summary that only reports the departed hash. */
+    private static final long NO_COMPARISON = 0;
 
     private final Keyspace keyspace;
     private final JoinTracker join;
@@ -68,6 +74,10 @@ final class CrdtAntiEntropy {
 
     /** The budget has a summary left unless this time is more than a summary interval ahead. */
     private long budgetUsedUntilNanos;
+
+    private long nextComparisonNanos;
+    private boolean isComparisonDue;
+    private long comparisonsSinceDigests;
 
     private int peerFactor = 1;
     private int memberFactor = 1;
@@ -143,8 +153,8 @@ final class CrdtAntiEntropy {
 
     /**
      * Chooses the neighbor that may get a summary in this tick. Under steady writes, deltas that are still in flight make
-     * replicas differ, so comparisons start needless repairs, which delay the deltas further. A node with many neighbors
-     * therefore sends only four summaries per interval, in rotation, and fewer while its deltas are slowed down.
+     * replicas differ, so each comparison takes four messages. A node with many neighbors therefore compares its data at a
+     * fixed rate, in rotation, and sends four summaries per interval while it needs to get in sync.
      *
      * @param hasWaiter whether a caller or the durable log waits for all members to be in sync
      */
@@ -159,9 +169,14 @@ final class CrdtAntiEntropy {
         if (memberFactor == 1 || budgetUsedUntilNanos - nowNanos < 0) {
             budgetUsedUntilNanos = nowNanos;
         }
+        if (memberFactor == 1 || nextComparisonNanos - nowNanos < 0) {
+            nextComparisonNanos = nowNanos;
+        }
+        isComparisonDue = nextComparisonNanos == nowNanos;
         if (memberFactor > 1 && budgetUsedUntilNanos - nowNanos < summaryIntervalNanos) {
             neighborInTurn = neighbors.stream()
                     .filter(neighbor -> isDue(nowNanos, neighbor) && !isExempt(neighbor))
+                    .filter(neighbor -> isComparisonDue || isKnownToDisagree(neighbor) || mustGetInSync(neighbor))
                     .min(Comparator.comparing((Neighbor neighbor) -> !isKnownToDisagree(neighbor))
                             .thenComparingLong(neighbor -> neighbor.nextSummaryNanos - nowNanos))
                     .orElse(null);
@@ -170,7 +185,11 @@ final class CrdtAntiEntropy {
 
     private boolean isDue(long nowNanos, Neighbor neighbor) {
         return nowNanos - neighbor.nextSummaryNanos >= 0
-                && (neighbor.isPeer || neighbor.awaitsSummary || (needsAgreement() && !agreement.isInSync(neighbor)));
+                && (neighbor.isPeer || neighbor.awaitsSummary || mustGetInSync(neighbor));
+    }
+
+    private boolean mustGetInSync(Neighbor neighbor) {
+        return needsAgreement() && !agreement.isInSync(neighbor);
     }
 
     /** Such a peer may have the last writes of a departed member, which nobody sends unasked. */
@@ -189,9 +208,14 @@ final class CrdtAntiEntropy {
      * @param isRestoring whether this node has yet to merge the durable log, in which case its summary matches nothing
      */
     void tick(long nowNanos, Neighbor neighbor, boolean isRestoring, List<AddressedMessage> outgoing) {
+        boolean isComparison = memberFactor == 1;
         if (neighbor.equals(neighborInTurn)) {
-            budgetUsedUntilNanos += Math.max(
-                    summaryIntervalNanos / SUMMARIES_PER_INTERVAL, 2 * neighbor.queue.pace.currentGapNanos(nowNanos));
+            budgetUsedUntilNanos += summaryIntervalNanos / SUMMARIES_PER_INTERVAL;
+            if (isComparisonDue && neighbor.isPeer) {
+                isComparison = true;
+                comparisonsSinceDigests++;
+                nextComparisonNanos = nowNanos + INTERVALS_PER_COMPARISON * summaryIntervalNanos;
+            }
         } else if (!isDue(nowNanos, neighbor) || !isExempt(neighbor)) {
             return;
         }
@@ -203,7 +227,7 @@ final class CrdtAntiEntropy {
         neighbor.awaitsSummary = false;
         neighbor.summarySalt = random.nextInt(1, SALT_BOUND);
         neighbor.summaryRound = neighbor.reports.startRound();
-        long hash = neighbor.isPeer && !isRestoring ? hashOf(currentShards(), neighbor.summarySalt) : 0;
+        long hash = isComparison && !isRestoring ? hashOf(currentShards(), neighbor.summarySalt) : NO_COMPARISON;
         long departedHash = isRestoring ? RESTORING_HASH : agreement.departedHash();
         outgoing.add(
                 new AddressedMessage(neighbor.node, new Summary(neighbor.summarySalt, hash, departedHash, isInSync)));
@@ -230,7 +254,7 @@ final class CrdtAntiEntropy {
         // The neighbor is waiting for this node's summary, which was lost or has not been sent yet.
         boolean isNeighborRestoring = summary.departedHash() == RESTORING_HASH && memberFactor > 1;
         boolean isSummaryAwaited = (isAgreed || isNeighborRestoring) && !summary.isInSync() && !isRestoring;
-        if (from.isPeer) {
+        if (from.isPeer && (summary.hash() != NO_COMPARISON || !isAgreed)) {
             compareData(nowNanos, from, summary, isAgreed, outgoing);
         }
         if (isSummaryAwaited) {
@@ -251,7 +275,7 @@ final class CrdtAntiEntropy {
             from.mismatchRounds = 0;
             from.hasSentShardHashes = false;
             scheduleNextSummary(nowNanos, from, false);
-        } else if (!from.mayDiffer && (isAgreed || memberFactor == 1)) {
+        } else if (!from.mayDiffer && memberFactor == 1) {
             from.markMayDiffer();
             from.nextSummaryNanos = nowNanos + recheckNanos;
         } else if (nowNanos - from.nextShardHashesNanos >= 0) {
@@ -279,7 +303,9 @@ final class CrdtAntiEntropy {
         from.markMayDiffer();
         long round = theirs.salt() == from.summarySalt ? from.summaryRound : ContextReports.FIRST_ROUND;
         // A first difference is usually a missed write, which the context shows.
-        boolean areDigestsDue = from.hasSentShardHashes && nowNanos - from.nextDigestsNanos >= 0;
+        boolean areDigestsDue = from.hasSentShardHashes
+                && nowNanos - from.nextDigestsNanos >= 0
+                && (memberFactor == 1 || comparisonsSinceDigests >= INTERVALS_PER_DIGEST_CHECK);
         from.hasSentShardHashes = true;
         for (int shardNumber = 0; shardNumber < Key.SHARDS; shardNumber++) {
             Shard shard = keyspace.shard(shardNumber);
@@ -295,6 +321,7 @@ final class CrdtAntiEntropy {
             }
             if (areDigestsDue) {
                 from.nextDigestsNanos = nowNanos + INTERVALS_PER_DIGEST_CHECK * summaryIntervalNanos;
+                comparisonsSinceDigests = 0;
                 digests.start(nowNanos, from, shardNumber, shard.context(), outgoing);
             }
         }

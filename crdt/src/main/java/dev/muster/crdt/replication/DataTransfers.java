@@ -83,6 +83,10 @@ public final class DataTransfers {
         waiting.add(new Request(nowNanos, requestId, goal, timeout));
     }
 
+    boolean isWaiting() {
+        return !waiting.isEmpty();
+    }
+
     /** Asks the peers for their contexts of the shards that are still awaited, and returns the finished requests. */
     List<WaitOutcome> tick(long nowNanos, List<Neighbor> peers, Collection<NodeId> members) {
         List<WaitOutcome> outcomes = new ArrayList<>();
@@ -143,6 +147,9 @@ public final class DataTransfers {
         for (int shard = 0; shard < Key.SHARDS; shard++) {
             if (!request.contexts.get(shard).leq(peer.queue.heldDots(shard))) {
                 peer.reports.shardsToQuery.set(shard);
+                if (!peer.isLink) {
+                    peer.backlog.add(shard, request.contexts.get(shard));
+                }
                 missing++;
             }
         }

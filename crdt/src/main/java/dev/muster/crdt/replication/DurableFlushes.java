@@ -40,10 +40,6 @@ final class DurableFlushes {
         }
     }
 
-    boolean isWaiting() {
-        return !deadlinesNanos.isEmpty();
-    }
-
     Optional<Long> oldestRequestId() {
         return deadlinesNanos.keySet().stream().findFirst();
     }

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -223,6 +224,11 @@ final class DurableKeyWriter {
                     new PendingPersist(request.requestId(), dots),
                     (pendingRequest, other) -> pendingRequest.requestId > other.requestId ? pendingRequest : other);
         }
+    }
+
+    /** Returns the log writer, unless it is this node or there is none. */
+    Optional<Neighbor> findRemoteWriter() {
+        return durableMembers.isEmpty() ? Optional.empty() : Optional.ofNullable(neighbors.get(durableMembers.first()));
     }
 
     /**

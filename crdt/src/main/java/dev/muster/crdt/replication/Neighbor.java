@@ -10,10 +10,15 @@ final class Neighbor {
     final NodeId node;
     final SendQueue queue;
     final ContextReports reports;
+    final Backlog backlog;
 
-    /** Whether this node sends changes to the neighbor and runs anti-entropy with it; see {@link PeerOverlay}. */
+    /** Whether this node compares its data with the neighbor's; see {@link PeerOverlay}. */
     boolean isPeer;
 
+    /** Whether this node sends changes to the neighbor unasked; see {@link DeltaRouter}. */
+    boolean isLink;
+
+    boolean isSuspected;
     boolean isUnreachable;
     boolean isLeaving;
 
@@ -78,6 +83,7 @@ final class Neighbor {
     Neighbor(NodeId node, long nowNanos, SendQueue queue, ContextReports reports) {
         this.node = node;
         this.queue = queue;
+        this.backlog = new Backlog(queue);
         this.reports = reports;
         this.lastDeliveryNanos = nowNanos;
         this.nextSummaryNanos = nowNanos;
@@ -91,6 +97,7 @@ final class Neighbor {
         return !isUnreachable
                 && !awaitsSummary
                 && queue.isEmpty()
+                && backlog.isEmpty()
                 && shardsToVerify.isEmpty()
                 && reports.shardsToQuery.isEmpty()
                 && reports.awaitedShards().isEmpty();

@@ -10,7 +10,7 @@ import java.util.SortedMap;
 import java.util.TreeSet;
 
 /**
- * Selects a node's peers: the members to which it sends changes directly.
+ * Selects a node's peers: the members with which it compares its data, from which it fetches the data when it joins, and which must have its data before it stops.
  *
  * <p>In a small cluster, all members are peers. In a large one, the members are hashed onto four rings, each in a
  * different order, and a node's peers are its predecessors and successors on those rings. The resulting graph has short

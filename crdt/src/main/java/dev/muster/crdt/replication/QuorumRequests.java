@@ -77,12 +77,15 @@ final class QuorumRequests {
 
         /**
          * Schedules context queries to a neighbor that has not acknowledged the writes in time. It may have received
-         * them from another member, as a new node or a non-peer does.
+         * them from another member, as a new node does, and any in a large cluster.
          */
         void scheduleQueries(Neighbor neighbor) {
             for (int shard = 0; shard < localWrites.size(); shard++) {
                 if (!localWrites.get(shard).leq(neighbor.queue.seenDots(shard))) {
                     neighbor.reports.shardsToQuery.set(shard);
+                    if (!neighbor.isLink) {
+                        neighbor.backlog.add(shard, localWrites.get(shard));
+                    }
                 }
             }
         }
@@ -127,31 +130,18 @@ final class QuorumRequests {
     }
 
     private static final class CatchUp extends Request {
-        /** For each peer, the round from which its reports count. */
+        /** For each neighbor, the round from which its reports count. */
         private final TreeMap<NodeId, Long> rounds = new TreeMap<>();
 
         CatchUp(long requestId, long deadlineNanos, Level level) {
             super(requestId, deadlineNanos, level);
         }
 
-        /**
-         * Counts the request as satisfied once all peers are, because the data of all other members arrives through
-         * them.
-         */
-        @Override
-        WaitOutcome progress(Collection<Neighbor> neighbors) {
-            WaitOutcome counted = super.progress(neighbors);
-            boolean hasAll = !counted.isUnsatisfiable()
-                    && neighbors.stream().filter(neighbor -> neighbor.isPeer).allMatch(this::isSatisfiedBy);
-            return hasAll ? new WaitOutcome(requestId, counted.needed(), counted.needed(), false) : counted;
-        }
-
         @Override
         boolean isSatisfiedBy(Neighbor neighbor) {
-            return neighbor.isPeer
-                    && neighbor.reports.countUnconfirmedShards(
-                                    rounds.computeIfAbsent(neighbor.node, first -> neighbor.reports.startRound()))
-                            == 0;
+            return neighbor.reports.countUnconfirmedShards(
+                            rounds.computeIfAbsent(neighbor.node, first -> neighbor.reports.startRound()))
+                    == 0;
         }
     }
 
@@ -159,12 +149,23 @@ final class QuorumRequests {
         waiting.put(requestId, new CatchUp(requestId, deadlineNanos, level));
     }
 
-    void addFlush(long nowNanos, long requestId, Level level, long deadlineNanos, List<CausalContext> written) {
-        waiting.put(requestId, new Flush(nowNanos + retransmitNanos / 2, requestId, deadlineNanos, level, written));
+    void addFlush(
+            long nowNanos,
+            long requestId,
+            Level level,
+            long deadlineNanos,
+            List<CausalContext> written,
+            Collection<Neighbor> neighbors) {
+        Flush flush = new Flush(nowNanos + retransmitNanos / 2, requestId, deadlineNanos, level, written);
+        waiting.put(requestId, flush);
+        // A neighbor that is not a link acknowledges only what has been sent to it directly.
+        neighbors.stream()
+                .filter(neighbor -> !neighbor.isLink && !neighbor.queue.willHave(written))
+                .forEach(flush::scheduleQueries);
     }
 
-    boolean hasFlush() {
-        return !waiting.isEmpty() && waiting.values().stream().anyMatch(Flush.class::isInstance);
+    boolean isWaiting() {
+        return !waiting.isEmpty();
     }
 
     void addRead(long nowNanos, long requestId, Level level, long deadlineNanos, int shard) {

@@ -12,10 +12,10 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Discards the replacement records that all peers have received.
+ * Discards the replacement records that all {@linkplain DeltaRouter links} have received.
  *
- * <p>If too many records of removals remain, it discards those too, and a peer that lacks them gets a
- * {@linkplain ShardTransfer sweep} instead. The record of a live write always stays until the peers have it, because it
+ * <p>If too many records of removals remain, it discards those too, and a link that lacks them gets a
+ * {@linkplain ShardTransfer sweep} instead. The record of a live write always stays until the links have it, because it
  * shows that the write must arrive before a sweep. There is at most one such record for each live write.
  *
  * <p>A write inherits the record of the write that it replaces, so the record of a busy key is never old enough to be
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReplacementCollector {
     /**
-     * The minimum number of digest intervals for which a replacement is kept for members that are not peers, since they
+     * The minimum number of digest intervals for which a replacement is kept for members that are not links, since they
      * send no acknowledgments.
      */
     private static final int RETENTION_INTERVALS = 10;
@@ -80,17 +80,19 @@ final class ReplacementCollector {
                     .mapToObj(shard -> keyspace.shard(shard).context())
                     .toList();
         }
-        List<Neighbor> peers =
-                neighbors.stream().filter(neighbor -> neighbor.isPeer).toList();
+        List<Neighbor> links =
+                neighbors.stream().filter(neighbor -> neighbor.isLink).toList();
+        boolean areAllLinks = links.size() == neighbors.size();
+        // Other members must be asked what they have, which pays only once in many writes.
+        int minRuns = areAllLinks ? MIN_RUNS_TO_SHORTEN : MIN_RUNS_TO_SHORTEN * neighbors.size();
         List<Neighbor> responsive =
-                peers.stream().filter(peer -> !peer.queue.isStalled()).toList();
+                links.stream().filter(link -> !link.queue.isStalled()).toList();
         int kept = 0;
         for (int shard = 0; shard < Key.SHARDS; shard++) {
             if (keyspace.shard(shard).replacementCount() > 0) {
-                CausalContext seen = seenByAll(shard, peers);
-                keyspace.dropReplacements(
-                        shard, peers.size() < neighbors.size() ? retainedLongEnough(shard, seen) : seen);
-                // Records are given up first for non-peers, then for stalled peers, and then for all.
+                CausalContext seen = seenByAll(shard, links);
+                keyspace.dropReplacements(shard, areAllLinks ? seen : retainedLongEnough(shard, seen));
+                // Records are given up first for members that are not links, then for stalled links, and then for all.
                 if (kept + countRemovalRecords(shard) > maxRemovalRecords) {
                     keyspace.dropReplacements(shard, seen);
                 }
@@ -101,17 +103,20 @@ final class ReplacementCollector {
                 }
             }
             kept += countRemovalRecords(shard);
-            if (keyspace.shard(shard).replacementCount() > 0 && peers.size() == neighbors.size()) {
-                longRecords.computeIfAbsent(shard, this::findLongRecords);
+            if (keyspace.shard(shard).replacementCount() > 0) {
+                longRecords.computeIfAbsent(shard, number -> findLongRecords(number, minRuns));
             }
         }
+        longRecords.forEach((shard, records) -> neighbors.stream()
+                .filter(neighbor -> !neighbor.isLink && !records.dots.leq(neighbor.queue.heldDots(shard)))
+                .forEach(neighbor -> neighbor.reports.shardsToQuery.set(shard)));
     }
 
-    private @Nullable LongRecords findLongRecords(int shardNumber) {
+    private @Nullable LongRecords findLongRecords(int shardNumber, int minRuns) {
         Shard version = keyspace.shard(shardNumber);
         CausalContext.Builder found = new CausalContext.Builder();
         version.forEachReplacement(version.context().by(replica), record -> {
-            if (record.replaced().runCount() >= MIN_RUNS_TO_SHORTEN && version.findWrite(record.dot()) != null) {
+            if (record.replaced().runCount() >= minRuns && version.findWrite(record.dot()) != null) {
                 found.add(record.dot()).add(record.replaced());
             }
             return true;
@@ -129,14 +134,14 @@ final class ReplacementCollector {
                 keyspace.dropInheritedDots(shard, records.version, records.dots.by(replica));
                 return true;
             }
-            return neighbors.stream().anyMatch(neighbor -> !neighbor.isPeer || neighbor.queue.isStalled());
+            return neighbors.stream().anyMatch(neighbor -> neighbor.queue.isStalled());
         });
     }
 
-    private CausalContext seenByAll(int shard, List<Neighbor> peers) {
+    private CausalContext seenByAll(int shard, List<Neighbor> links) {
         CausalContext seen = keyspace.shard(shard).context();
-        for (Neighbor peer : peers) {
-            seen = seen.intersect(peer.queue.seenDots(shard));
+        for (Neighbor link : links) {
+            seen = seen.intersect(link.queue.seenDots(shard));
         }
         return seen;
     }

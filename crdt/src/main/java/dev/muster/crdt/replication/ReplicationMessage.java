@@ -48,7 +48,7 @@ public sealed interface ReplicationMessage {
      * Starts an anti-entropy round with a hash of the sender's entire state.
      *
      * @param salt the salt of {@code hash}, which changes in each round
-     * @param hash the hash of all the sender's shards
+     * @param hash the hash of all the sender's shards, or 0 if the sender does not ask for a comparison
      * @param departedHash see {@link MemberAgreement}
      * @param isInSync whether the sender has already received the same {@code departedHash} from the receiver
      */

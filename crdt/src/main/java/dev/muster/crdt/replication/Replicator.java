@@ -29,11 +29,11 @@ import java.util.stream.IntStream;
 /**
  * The state machine that keeps this node's shards convergent with those of the other members.
  *
- * <p>Each node sends its writes to its peers until they are acknowledged; see {@link SendQueue}.
+ * <p>Each node sends its writes to its links until they are acknowledged; see {@link DeltaRouter} and {@link SendQueue}.
  *
- * <p>When not all members are peers (see {@link PeerOverlay}), a node also relays what it receives. It does not send a
- * delta back to its origin (BP in Enes et al. 2019), and does not relay what it already had (RR). A peer that missed
- * changes is repaired by {@link CrdtAntiEntropy}.
+ * <p>In a large cluster, a node also relays what it receives. It does not send a delta back to its origin (BP in Enes
+ * et al. 2019), and does not relay what it already had (RR). A member that missed changes is repaired by
+ * {@link CrdtAntiEntropy}.
  *
  * <p>Writes never pause, so every wait fixes its target when it begins, and only its own progress extends it (ADR 12).
  *
@@ -52,6 +52,7 @@ public final class Replicator {
     private final ShardFetches fetches;
     private final DigestChecks digests;
     private final ReplacementCollector replacements;
+    private final DeltaRouter router;
     private final CrdtAntiEntropy antiEntropy;
     private final CrdtGarbageCollector garbageCollector;
     private final QuorumRequests quorumRequests;
@@ -91,6 +92,7 @@ public final class Replicator {
         this.join = new JoinTracker(keyspace);
         this.agreement = new MemberAgreement(self, keyspace, neighbors, join, interval.toNanos());
         this.replacements = new ReplacementCollector(self.uid(), keyspace, limits, interval.toNanos());
+        this.router = new DeltaRouter(self, keyspace, neighbors, replacements, settings);
         this.durableWriter = new DurableKeyWriter(self, keyspace, agreement, neighbors, retransmitNanos);
         this.garbageCollector =
                 new CrdtGarbageCollector(self, keyspace, agreement, durableWriter, interval, limits.takeoverDelay());
@@ -130,18 +132,14 @@ public final class Replicator {
                         added -> new Neighbor(
                                 added,
                                 nowNanos,
-                                new SendQueue(
-                                        keyspace,
-                                        limits,
-                                        retransmitNanos,
-                                        durableWriter::isDurable,
-                                        new DeltaPace(settings, nowNanos)),
+                                new SendQueue(keyspace, limits, retransmitNanos, durableWriter::isDurable, nowNanos),
                                 new ContextReports(keyspace)));
             }
         }
         Set<NodeId> peerIds = PeerOverlay.selectPeers(self, members);
         neighbors.values().forEach(neighbor -> neighbor.isPeer = peerIds.contains(neighbor.node));
         peers = neighbors.values().stream().filter(neighbor -> neighbor.isPeer).toList();
+        router.updateLinks();
         garbageCollector.onMembersChanged(nowNanos, agreement.onMembersChanged(nowNanos));
         antiEntropy.onMembersChanged(
                 nowNanos,
@@ -157,11 +155,22 @@ public final class Replicator {
                 : self + " has the neighbors " + neighbors.keySet() + " among the members " + nodes;
     }
 
-    /** Notes whether a member is reachable or leaving. Call it after {@link #onMembersChanged}. */
+    /** Notes whether a member is suspected, reachable or leaving. Call it after {@link #onMembersChanged}. */
     public void onMembershipEvent(long nowNanos, MembershipEvent event) {
         Neighbor neighbor = neighbors.get(event.node());
-        if (neighbor == null) {
-            return;
+        if (neighbor != null) {
+            updateState(nowNanos, neighbor, event);
+        } else if (event instanceof MembershipEvent.Leaving && event.node().equals(self)) {
+            router.onSelfLeaving();
+        }
+        router.updateLinks();
+    }
+
+    private static void updateState(long nowNanos, Neighbor neighbor, MembershipEvent event) {
+        if (event instanceof MembershipEvent.Suspected
+                || event instanceof MembershipEvent.Trusted
+                || event instanceof MembershipEvent.Unreachable) {
+            neighbor.isSuspected = event instanceof MembershipEvent.Suspected;
         }
         if (event instanceof MembershipEvent.Unreachable || event instanceof MembershipEvent.Reachable) {
             neighbor.isUnreachable = event instanceof MembershipEvent.Unreachable;
@@ -190,7 +199,10 @@ public final class Replicator {
                         + lastAnnouncedSequences[shardNumber];
         if (last > lastAnnouncedSequences[shardNumber]) {
             CausalContext written = CausalContext.of(self.uid(), lastAnnouncedSequences[shardNumber] + 1, last);
-            peers.forEach(peer -> peer.queue.addPending(shardNumber, written));
+            router.route(shardNumber, written);
+            if (isStopping) {
+                peers.forEach(peer -> peer.queue.addPending(shardNumber, written));
+            }
             garbageCollector.onLocalWrite(shardNumber, written);
             lastAnnouncedSequences[shardNumber] = last;
         }
@@ -199,7 +211,11 @@ public final class Replicator {
     /** Sends pending deltas, retransmissions and due summaries. Call it once per flush interval while there is work. */
     public List<AddressedMessage> tick(long nowNanos) {
         List<AddressedMessage> outgoing = new ArrayList<>();
+        boolean hadJoined = join.hasJoined();
         join.tick(neighbors.values(), agreement.isMembershipStable(nowNanos));
+        if (!hadJoined && join.hasJoined()) {
+            router.onJoined();
+        }
         durableWriter.tick(nowNanos, outgoing).forEach(this::onMerged);
         if (!isStopping && lastMembers.containsKey(self) && agreement.isMembershipStable(nowNanos)) {
             maintainData(nowNanos);
@@ -217,10 +233,18 @@ public final class Replicator {
             replacements.collect(nowNanos, neighbors.values());
         }
         replacements.shortenOwnRecords(neighbors.values());
-        fetches.tick(nowNanos, outgoing);
+        boolean isDataAwaited = !join.hasJoined() || quorumRequests.isWaiting() || transfers.isWaiting();
+        fetches.tick(nowNanos, router.isRelaying() && !isDataAwaited, outgoing);
         digests.tick(nowNanos, neighbors.values(), outgoing);
         quorumRequests.tick(nowNanos, neighbors.values(), outgoing);
-        rights.tick(nowNanos, neighbors.values(), outgoing);
+        rights.tick(
+                nowNanos,
+                neighbors.values(),
+                (donor, shard) -> {
+                    router.sendDirectly(donor, shard);
+                    sendDueBatches(nowNanos, donor, outgoing);
+                },
+                outgoing);
         sessionCatchUps.tick(nowNanos, neighbors.values(), outgoing);
         durableWriter.exchangePersistMessages(nowNanos, outgoing);
         finishedTransfers.addAll(transfers.tick(nowNanos, peers, neighbors.keySet()));
@@ -261,7 +285,7 @@ public final class Replicator {
 
     /** Queues dots that came from the log or a hand-over, and any local writes that merging them took. */
     private void onMerged(int shardNumber, CausalContext dots) {
-        peers.forEach(peer -> peer.queue.addPending(shardNumber, dots));
+        router.route(shardNumber, dots);
         garbageCollector.onDataChanged();
         onLocalWrite(shardNumber);
     }
@@ -289,7 +313,7 @@ public final class Replicator {
         }
     }
 
-    /** Members that are not peers acknowledge nothing, so they get the time to be found unreachable instead. */
+    /** Members that are not peers report nothing, so they get the time to be found unreachable instead. */
     private CausalContext selectAcknowledged(int shard, CausalContext dots) {
         CausalContext held = durableWriter.withoutUnstored(shard, dots);
         for (Neighbor peer : peers) {
@@ -357,13 +381,17 @@ public final class Replicator {
     public void requestFlush(long nowNanos, long requestId, Level level, Duration timeout) {
         if (level.equals(Level.STORED)) {
             durableWriter.pendingFlushes().add(requestId, nowNanos + timeout.toNanos(), lastAnnouncedSequences);
+            durableWriter.findRemoteWriter().ifPresent(router::sendDirectly);
             return;
         }
         List<CausalContext> written = new ArrayList<>(Key.SHARDS);
         for (long last : lastAnnouncedSequences) {
             written.add(last == 0 ? CausalContext.EMPTY : CausalContext.of(self.uid(), 1, last));
         }
-        quorumRequests.addFlush(nowNanos, requestId, level, nowNanos + timeout.toNanos(), written);
+        if (level.needed(neighbors.size() + 1) > 1) {
+            neighbors.values().forEach(router::sendDirectly);
+        }
+        quorumRequests.addFlush(nowNanos, requestId, level, nowNanos + timeout.toNanos(), written, neighbors.values());
     }
 
     /**
@@ -423,6 +451,7 @@ public final class Replicator {
     public List<AddressedMessage> close(long nowNanos) {
         onStopping();
         releaseRights();
+        peers.forEach(router::sendDirectly);
         durableWriter.beginFinalCommit();
         List<AddressedMessage> outgoing = new ArrayList<>();
         neighbors
@@ -475,43 +504,31 @@ public final class Replicator {
             onRepairMessage(nowNanos, neighbor, message, outgoing);
         }
         sendDueBatches(nowNanos, neighbor, outgoing);
-        if (!CrdtAntiEntropy.isFewEnough(neighbors.size())) {
-            peers.forEach(peer -> sendDueBatches(nowNanos, peer, outgoing));
+        if (router.isRelaying()) {
+            router.links().forEach(link -> sendDueBatches(nowNanos, link, outgoing));
         }
         return outgoing;
     }
 
-    /** Returns the time until a tick would send changes that a {@link DeltaPace} holds back, if there are any. */
+    /** Returns the time until a tick would send changes that wait for the end of a gap, if there are any. */
     public OptionalLong nanosUntilHeldChanges(long nowNanos) {
-        return peers.stream()
-                .mapToLong(peer -> heldNanos(nowNanos, peer))
+        return router.links().stream()
+                .mapToLong(link -> link.queue.heldNanos(nowNanos))
                 .filter(nanos -> nanos > 0)
                 .min();
     }
 
-    /** Only a node with many neighbors paces its changes, and not while a caller or its shutdown waits for them. */
-    private long heldNanos(long nowNanos, Neighbor neighbor) {
-        return CrdtAntiEntropy.isFewEnough(neighbors.size()) || isStopping || areChangesAwaited()
-                ? 0
-                : neighbor.queue.heldNanos(nowNanos);
-    }
-
-    /** A take waits for them too, because a donor gives rights only to an account that it has received. */
-    private boolean areChangesAwaited() {
-        return quorumRequests.hasFlush() || durableWriter.pendingFlushes().isWaiting() || rights.isWaiting();
-    }
-
-    /** The rights bypass the pace, because the neighbor would otherwise repeat its request and get more each time. */
+    /** The rights bypass the tree, because the neighbor would otherwise repeat its request and get more each time. */
     private void onRightsRequest(Neighbor from, ReplicationMessage.RightsRequest request) {
         int shard = rights.onRightsRequest(from.node, request);
-        if (!CrdtAntiEntropy.isFewEnough(neighbors.size())) {
+        if (router.isRelaying()) {
             onLocalWrite(shard);
-            from.queue.pace.release();
+            router.sendDirectly(from, shard);
         }
     }
 
     private void sendDueBatches(long nowNanos, Neighbor to, List<AddressedMessage> outgoing) {
-        if (heldNanos(nowNanos, to) == 0) {
+        if (isStopping || to.queue.heldNanos(nowNanos) == 0) {
             send(to, to.queue.takeBatches(nowNanos), outgoing);
         }
     }
@@ -545,8 +562,7 @@ public final class Replicator {
     private void onDeltas(
             long nowNanos, Neighbor from, ReplicationMessage.Deltas deltas, List<AddressedMessage> outgoing) {
         for (ReplicationMessage.ShardDelta shardDelta : deltas.parts()) {
-            boolean isRelaying = peers.size() < neighbors.size();
-            CausalContext notToRelay = isRelaying ? findOldDots(shardDelta.shard()) : CausalContext.EMPTY;
+            CausalContext notToRelay = router.isRelaying() ? findOldDots(shardDelta.shard()) : CausalContext.EMPTY;
             CausalContext dots = shardDelta.delta().context();
             fetches.onDelta(nowNanos, from, shardDelta.shard(), shardDelta.delta());
             keyspace.join(shardDelta.shard(), shardDelta.delta());
@@ -554,9 +570,8 @@ public final class Replicator {
                     : "acknowledging " + dots + " with only "
                             + keyspace.shard(shardDelta.shard()).context();
             from.queue.markSeen(shardDelta.shard(), dots);
-            if (isRelaying) {
-                CausalContext newDots = dots.subtract(notToRelay);
-                peers.forEach(peer -> peer.queue.addPending(shardDelta.shard(), newDots));
+            if (router.isRelaying()) {
+                router.route(shardDelta.shard(), dots.subtract(notToRelay));
             }
         }
         garbageCollector.onDataChanged();

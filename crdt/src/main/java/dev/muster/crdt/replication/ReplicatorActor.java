@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The actor ticks once per flush interval while it has work. After two digest intervals without any, it rests and
  * ticks only often enough for summaries and garbage collection. A local write, a request, a membership event or any
  * message other than a routine summary ends the rest at once. With many members, only requests do: data is relayed as it
- * arrives or when its {@link DeltaPace} allows, and a local write keeps the actor awake for a few flush intervals.
+ * arrives or when the {@link DeltaRouter} allows, and a local write or a membership event keeps the actor awake for a few flush intervals.
  */
 public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Command> implements LogTask.Handler {
     /** The actor's name under the system guardian. */
@@ -295,12 +295,16 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     }
 
     private void onLocalWrite(int shard) {
+        recordBriefWork();
+        replicator.onLocalWrite(shard);
+    }
+
+    private void recordBriefWork() {
         if (hasManyMembers()) {
             stayAwake(settings.flushInterval().multipliedBy(FLUSH_INTERVALS_BEFORE_REST));
         } else {
             recordWork();
         }
-        replicator.onLocalWrite(shard);
     }
 
     private void restIfQuiet() {
@@ -491,9 +495,7 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     }
 
     private Behavior<Command> onMembershipEvent(MembershipEvent event) {
-        if (!hasManyMembers()) {
-            recordWork();
-        }
+        recordBriefWork();
         knownMembers = knownMembers.updatedWith(event);
         replicator.onMembersChanged(System.nanoTime(), dependencies.roles.capabilitiesOf(knownMembers.current()));
         replicator.onMembershipEvent(System.nanoTime(), event);

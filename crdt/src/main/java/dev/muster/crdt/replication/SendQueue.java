@@ -50,9 +50,7 @@ final class SendQueue {
             CausalContext context,
             @Nullable ShardTransfer transfer) {}
 
-    private record Batch(List<Part> parts, long bytes, long sentNanos) {}
-
-    final DeltaPace pace;
+    private record Batch(List<Part> parts, long bytes) {}
 
     private final Keyspace keyspace;
     private final ReplicationLimits limits;
@@ -74,6 +72,9 @@ final class SendQueue {
     private long lastBatchId;
     private int lastSentShard = -1;
     private long retransmitAtNanos;
+    private long gapNanos;
+    private long nextBatchNanos;
+    private boolean skipsGap;
     /** The number of consecutive acknowledgment timeouts. */
     private int missedAcks;
 
@@ -82,8 +83,8 @@ final class SendQueue {
             ReplicationLimits limits,
             long retransmitNanos,
             Predicate<Key> isDurable,
-            DeltaPace pace) {
-        this.pace = pace;
+            long nowNanos) {
+        this.nextBatchNanos = nowNanos;
         this.isDurable = isDurable;
         this.keyspace = keyspace;
         this.limits = limits;
@@ -107,7 +108,7 @@ final class SendQueue {
     void addFetched(int shard, CausalContext dots) {
         fetchedShards.add(shard);
         addUnlessInFlight(shard, dots);
-        pace.release();
+        skipGap();
     }
 
     /**
@@ -158,6 +159,19 @@ final class SendQueue {
     boolean holds(List<CausalContext> dotsByShard) {
         for (int shard = 0; shard < dotsByShard.size(); shard++) {
             if (!dotsByShard.get(shard).leq(heldDots(shard))) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Returns whether these dots of each shard have all been observed, sent or queued. */
+    boolean willHave(List<CausalContext> dotsByShard) {
+        for (int shard = 0; shard < dotsByShard.size(); shard++) {
+            CausalContext unseen = dotsByShard.get(shard).subtract(seenDots(shard));
+            if (!unseen.isEmpty()
+                    && !unseen.subtract(inFlightDots(shard))
+                            .leq(pendingByShard.getOrDefault(shard, CausalContext.EMPTY))) {
                 return false;
             }
         }
@@ -229,7 +243,6 @@ final class SendQueue {
         }
         if (batch != null) {
             batch.parts.forEach(this::onDelivered);
-            pace.onRoundTrip(nowNanos - batch.sentNanos);
             retransmitAtNanos = isOldest ? nowNanos + retransmitBackoff.delayNanos(missedAcks + 1) : retransmitAtNanos;
         }
         assert isWindowConsistent() : describeWindow();
@@ -246,10 +259,20 @@ final class SendQueue {
         }
     }
 
-    /** Returns how long the pending changes must wait for the {@link DeltaPace}, or 0 during a repair. */
+    /** Sets the least time between two batches of changes. */
+    void setGap(long nanos) {
+        gapNanos = nanos;
+    }
+
+    /** Lets the changes that are pending go at once. */
+    void skipGap() {
+        skipsGap |= !pendingByShard.isEmpty();
+    }
+
+    /** Returns how long the pending changes must wait for the end of the gap, or 0 during a repair. */
     long heldNanos(long nowNanos) {
         boolean isRepairing = !transfers.isEmpty() || !shardsToSweep.isEmpty();
-        return isRepairing || pendingByShard.isEmpty() ? 0 : pace.waitNanos(nowNanos);
+        return isRepairing || skipsGap || pendingByShard.isEmpty() ? 0 : Math.max(0, nextBatchNanos - nowNanos);
     }
 
     /** Returns the batches that the window has room for. */
@@ -275,13 +298,14 @@ final class SendQueue {
             if (inFlight.isEmpty()) {
                 retransmitAtNanos = nowNanos + retransmitBackoff.delayNanos(missedAcks + 1);
             }
-            inFlight.put(++lastBatchId, new Batch(builder.parts, builder.bytes, nowNanos));
+            inFlight.put(++lastBatchId, new Batch(builder.parts, builder.bytes));
             inFlightBytes += builder.bytes;
             builder.deltas.sort(Comparator.comparingInt(ShardDelta::shard));
             batches.add(new Deltas(lastBatchId, builder.deltas));
         }
         if (!batches.isEmpty() && !hasWork()) { // A backlog continues as soon as the window has room.
-            pace.onSent(nowNanos);
+            nextBatchNanos = nowNanos + gapNanos;
+            skipsGap = false;
         }
         assert isWindowConsistent() : describeWindow();
         return batches;

@@ -30,13 +30,15 @@ import java.util.stream.Stream;
 final class ShardFetches {
     private static final int MAX_TIMEOUT_DOUBLINGS = 4;
 
+    /** A write crosses a tree of 73 members in less than three gaps, and one of 585 in four. */
+    private static final int TREE_GAPS = 5;
+
     private record Fetch(Neighbor source, Report target, long askedNanos, int attempt, boolean isRepeated) {}
 
     private final Keyspace keyspace;
     private final SortedMap<NodeId, Neighbor> neighbors;
     private final int maxRuns;
-    /** How long a reported write may still be on its way from its author. */
-    private final long graceNanos;
+    private final long retransmitNanos;
 
     private final Backoff timeouts;
     private final TreeMap<Integer, Fetch> fetches = new TreeMap<>();
@@ -47,11 +49,17 @@ final class ShardFetches {
         this.keyspace = keyspace;
         this.neighbors = neighbors;
         this.maxRuns = limits.contextRuns();
-        this.graceNanos = retransmitNanos / 2;
+        this.retransmitNanos = retransmitNanos;
         this.timeouts = Backoff.doubling(2 * retransmitNanos, MAX_TIMEOUT_DOUBLINGS);
     }
 
-    void tick(long nowNanos, List<AddressedMessage> outgoing) {
+    /**
+     * Fetches the reported writes that have had time to arrive by themselves.
+     *
+     * @param waitsForTree whether that includes their way along the {@link RelayTree}
+     */
+    void tick(long nowNanos, boolean waitsForTree, List<AddressedMessage> outgoing) {
+        long graceNanos = waitsForTree ? TREE_GAPS * retransmitNanos : retransmitNanos / 2;
         fetches.entrySet().removeIf(entry -> {
             Fetch fetch = entry.getValue();
             return !neighbors.containsKey(fetch.source.node)

@@ -13,9 +13,11 @@ import dev.muster.crdt.CrdtSettings;
 import dev.muster.crdt.Crdts;
 import dev.muster.crdt.Level;
 import dev.muster.crdt.causal.Key;
+import dev.muster.crdt.causal.Shard;
 import dev.muster.crdt.keyspace.CrdtStore;
 import dev.muster.faults.Delay;
 import dev.muster.faults.link.LinkFaults;
+import dev.muster.membership.MembershipEvent;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -50,24 +52,25 @@ class RelayTest {
 
     @Test
     void none_of_100_nodes_sends_more_than_12_times_the_size_of_a_change() {
-        requireConstantCost(100);
+        requireConstantCost(100, 1000);
     }
 
     @Test
     @Tag("chaos")
     void none_of_1000_nodes_sends_more_than_12_times_the_size_of_a_change() {
-        requireConstantCost(1000);
+        requireConstantCost(1000, 2500);
     }
 
     @SuppressWarnings("SystemOut") // prints the figures for docs/reference/scale.md
-    private void requireConstantCost(int nodes) {
+    private void requireConstantCost(int nodes, int maxMillis) {
         start(nodes);
+        cluster.runFor(6 * SECOND); // Until all members have joined.
 
         Cost cost = cost();
 
         System.out.println(nodes + " nodes: " + cost);
         assertThat(cost.copies).isLessThan(12);
-        assertThat(cost.millis).isLessThan(500);
+        assertThat(cost.millis).isLessThan(maxMillis);
         assertThat(cost.idleBytes).isLessThan(1000);
     }
 
@@ -80,7 +83,7 @@ class RelayTest {
 
         writeSteadily(0, 200);
 
-        assertThat(sent).hasSizeBetween(10, 45);
+        assertThat(sent).hasSizeBetween(4, 6);
         cluster.runFor(2 * SECOND);
         assertThat(cluster.all())
                 .allMatch(node -> DurableSchedule.set(node, SET).size() == 200);
@@ -104,49 +107,131 @@ class RelayTest {
     @Test
     void a_join_costs_a_member_a_constant_number_of_summaries() {
         start(100);
-        cluster.runFor(30 * SECOND);
+        cluster.runFor(10 * SECOND);
         List<ReplicationMessage> sent = recordSent(cluster.node(50), ReplicationMessage.Summary.class);
 
         cluster.start(100);
         cluster.runFor(20 * SECOND);
 
-        assertThat(sent).hasSizeLessThan(80); // Its eight peers get about 50 of them in any case.
+        assertThat(sent).hasSizeLessThan(20); // Its peers get ten of them in any case.
     }
 
     @Test
-    void a_member_sends_fewer_batches_while_they_wait_in_queues() {
-        start(NODES);
-        List<ReplicationMessage> sent = recordSent(cluster.node(12), ReplicationMessage.Deltas.class);
-        writeSteadily(0, 200);
-        int whileFast = sent.size();
+    void a_write_costs_at_most_20_messages_and_is_everywhere_within_a_second() {
+        startWithoutLoss(NODES);
+        writeSteadily(0, 400); // Until each member has compared its data with all its peers.
+        long earlierFrames = cluster.sentFrames;
 
-        cluster.faults(LinkFaults.quiet().withDelay(Delay.between(MILLI, 60 * MILLI)));
-        writeSteadily(200, 300);
-        sent.clear();
-        writeSteadily(300, 500);
-        int whileSlow = sent.size();
-        cluster.runFor(2 * SECOND);
-
-        assertThat(whileSlow).isLessThan(whileFast / 3);
-        assertThat(cluster.all())
-                .allMatch(node -> DurableSchedule.set(node, SET).size() == 500);
-    }
-
-    @Test
-    void a_distant_member_gets_as_many_batches_as_a_near_one() {
-        cluster.faults(LinkFaults.quiet().withDelay(Delay.between(40 * MILLI, 40 * MILLI + 1)));
-        cluster.startTogether(NODES);
-        cluster.runFor(4 * SECOND);
-        List<ReplicationMessage> sent = recordSent(cluster.node(12), ReplicationMessage.Deltas.class);
-
-        for (int number = 0; number < 100; number++) {
-            CrdtStore store = cluster.node(12).store;
-            byte[] element = DurableSchedule.element(number);
-            store.write(SET.shard(), shard -> AWSet.in(shard, SET).added(store.replica(), element));
-            cluster.runFor(50 * MILLI);
+        for (int number = 400; number < 800; number++) {
+            writeSteadily(number, number + 1);
+            byte[] written = DurableSchedule.element(number - 19);
+            assertThat(cluster.all())
+                    .allMatch(node -> DurableSchedule.set(node, SET).contains(written));
         }
 
-        assertThat(sent).hasSizeGreaterThan(6 * 100);
+        assertThat((cluster.sentFrames - earlierFrames) / 400.0).isLessThanOrEqualTo(20);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {100, 400, 1500})
+    void slow_messages_cause_no_further_ones(int delayMillis) {
+        startWithoutLoss(NODES);
+        long whileFast = countFrames(() -> writeSteadily(0, 300));
+        cluster.faults(LinkFaults.quiet().withDelay(Delay.between(delayMillis * MILLI / 2, delayMillis * MILLI)));
+
+        long whileSlow = countFrames(() -> writeSteadily(300, 600));
+
+        assertThat((double) whileSlow / whileFast).isLessThan(1.3);
+        cluster.runFor(30 * SECOND);
+        assertThat(cluster.all())
+                .allMatch(node -> DurableSchedule.set(node, SET).size() == 600);
+    }
+
+    @Test
+    void ten_times_the_writes_cost_less_than_three_times_the_messages() {
+        startWithoutLoss(NODES);
+        long forFew = countFrames(() -> writeSteadily(0, 100));
+
+        long forMany = countFrames(() -> write(100, 1100, 5 * MILLI));
+
+        assertThat(forMany).isLessThan(3 * forFew);
+    }
+
+    @Test
+    void nine_members_get_each_write_at_once() {
+        startWithoutLoss(9);
+
+        for (int number = 0; number < 50; number++) {
+            write(number, number + 1, 25 * MILLI);
+            int written = number + 1;
+            assertThat(cluster.all())
+                    .allMatch(node -> DurableSchedule.set(node, SET).size() == written);
+        }
+    }
+
+    @Test
+    void flushes_in_a_row_wait_for_no_gap() {
+        startWithoutLoss(NODES);
+        writeSteadily(0, 500);
+        SimulatedCluster.Node writer = cluster.node(NODES - 1);
+        long startNanos = cluster.network().nowNanos();
+
+        for (int number = 0; number < 5; number++) {
+            DurableSchedule.add(writer, SET, -1 - number);
+            assertThat(flush(writer, Level.ALL).reached()).isEqualTo(NODES);
+        }
+
+        assertThat(cluster.network().nowNanos() - startNanos).isLessThan(200 * MILLI);
+    }
+
+    @Test
+    void a_catch_up_includes_a_write_that_is_still_on_a_member_that_is_no_peer() {
+        startWithoutLoss(NODES);
+        cluster.receiving =
+                (at, message) -> message instanceof ReplicationMessage.Deltas && !at.equals(cluster.node(20))
+                        ? new ReplicationMessage.Ack(0)
+                        : message;
+        IntStream.range(0, NODES).forEach(number -> DurableSchedule.add(cluster.node(number), SET, number));
+        SimulatedCluster.Node reader = cluster.node(20);
+
+        reader.replicator.requestCatchUp(cluster.network().nowNanos(), 1, Level.ALL, Duration.ofSeconds(20));
+
+        assertThat(cluster.end(reader).reached()).isEqualTo(NODES);
+        assertThat(DurableSchedule.set(reader, SET).size()).isEqualTo(NODES);
+    }
+
+    @Test
+    void the_record_of_a_busy_key_stays_short() {
+        startWithoutLoss(12);
+        CrdtStore store = cluster.node(11).store;
+
+        for (int number = 0; number < 3000; number++) {
+            for (int element : new int[] {-1, number}) {
+                DurableSchedule.add(cluster.node(11), SET, element);
+            }
+            cluster.runFor(10 * MILLI);
+        }
+
+        Shard shard = store.shard(SET.shard());
+        shard.forEachReplacement(shard.context(), record -> {
+            assertThat(record.replaced().runCount()).isLessThan(500);
+            return true;
+        });
+    }
+
+    @Test
+    void a_stopping_member_delivers_its_last_writes_to_all_peers() {
+        startWithoutLoss(12);
+        writeSteadily(0, 100);
+        SimulatedCluster.Node leaver = cluster.node(11);
+        DurableSchedule.add(leaver, SET, -1);
+        leaver.store.drainDirtyShards(leaver.replicator::onLocalWrite);
+
+        leaver.close();
+        cluster.runFor(10 * MILLI);
+
+        assertThat(leaver.replicator.isFullyDrained()).isTrue();
+        assertThat(leaver.replicator.areOwnWritesDelivered()).isTrue();
     }
 
     @Test
@@ -167,7 +252,7 @@ class RelayTest {
         cluster.capabilities = MemberCapabilities.fromRoles(Crdts.roles(List.of("*")));
         start(12);
         SimulatedCluster.Node writer = cluster.node(7);
-        slowDownBatches();
+        fillLinks();
         long startNanos = cluster.network().nowNanos();
 
         for (int number = 0; number < 4; number++) {
@@ -186,7 +271,7 @@ class RelayTest {
         SimulatedCluster.Node taker = cluster.node(7);
         donor.store.write(
                 stock.shard(), shard -> BoundedCounter.in(shard, stock).added(donor.id.uid(), 100));
-        slowDownBatches();
+        fillLinks();
         DurableSchedule.add(donor, SET, -1);
         DurableSchedule.add(taker, SET, -2);
         cluster.runFor(50 * MILLI);
@@ -199,12 +284,10 @@ class RelayTest {
                 .containsExactly(TakeResult.Status.TAKEN);
     }
 
-    /** Leaves the members with long gaps between their batches, on a network that is fast again and keeps the order. */
-    private void slowDownBatches() {
-        cluster.faults(LinkFaults.quiet().withDelay(Delay.between(MILLI, 60 * MILLI)));
-        writeSteadily(0, 150);
-        cluster.runFor(SECOND);
+    /** Leaves every link in a gap, on a network that keeps the order. */
+    private void fillLinks() {
         cluster.faults(LinkFaults.quiet().withDelay(Delay.between(MILLI, MILLI)));
+        writeSteadily(0, 150);
     }
 
     @ParameterizedTest
@@ -222,6 +305,8 @@ class RelayTest {
                 : message;
 
         DurableSchedule.add(writer, SET, 100);
+        writer.store.drainDirtyShards(writer.replicator::onLocalWrite);
+        writer.replicator.requestFlush(cluster.network().nowNanos(), 1, Level.ALL, Duration.ofSeconds(5));
         cluster.runFor(100 * MILLI);
         cluster.crash(nodes - 1);
         cluster.runFor(5 * SECOND); // The members hear of the crash after one to two seconds.
@@ -243,12 +328,22 @@ class RelayTest {
 
     /** Adds one element every 50 ms, through each member in turn. */
     private void writeSteadily(int fromNumber, int toNumber) {
+        write(fromNumber, toNumber, 50 * MILLI);
+    }
+
+    private void write(int fromNumber, int toNumber, long intervalNanos) {
         for (int number = fromNumber; number < toNumber; number++) {
-            CrdtStore store = cluster.node(number % cluster.all().size()).store;
+            CrdtStore store = cluster.all().get(number % cluster.all().size()).store;
             byte[] element = DurableSchedule.element(number);
             store.write(SET.shard(), shard -> AWSet.in(shard, SET).added(store.replica(), element));
-            cluster.runFor(50 * MILLI);
+            cluster.runFor(intervalNanos);
         }
+    }
+
+    private long countFrames(Runnable work) {
+        long earlier = cluster.sentFrames;
+        work.run();
+        return cluster.sentFrames - earlier;
     }
 
     @Test
@@ -262,24 +357,70 @@ class RelayTest {
     }
 
     @Test
-    void changes_are_routed_around_members_whose_crash_is_not_yet_detected() {
-        start(NODES);
-        List<SimulatedCluster.Node> all = cluster.all();
-        all.subList(NODES - 7, NODES).forEach(node -> cluster.network().crash(node.id.address()));
+    void changes_are_routed_around_crashed_members_once_they_are_suspected() {
+        startWithoutLoss(NODES);
+        List<SimulatedCluster.Node> crashed = cluster.all().subList(0, 7); // The root and all other inner nodes.
+        List<SimulatedCluster.Node> survivors = cluster.all().subList(7, NODES);
+        crashed.forEach(node -> cluster.network().crash(node.id.address()));
+        DurableSchedule.add(cluster.node(NODES - 1), SET, 1);
+        cluster.runFor(100 * MILLI);
 
-        DurableSchedule.add(all.get(0), SET, 1);
-        cluster.runFor(200 * MILLI);
+        survivors.forEach(survivor -> crashed.forEach(node -> survivor.hears(new MembershipEvent.Suspected(node.id))));
+        cluster.runFor(400 * MILLI);
 
-        assertThat(all.subList(0, NODES - 7))
+        assertThat(survivors).allMatch(node -> DurableSchedule.set(node, SET).size() == 1);
+    }
+
+    @Test
+    void summaries_bring_changes_past_crashed_members_that_nobody_suspects() {
+        startWithoutLoss(NODES);
+        cluster.all().subList(0, 7).forEach(node -> cluster.network().crash(node.id.address()));
+
+        DurableSchedule.add(cluster.node(NODES - 1), SET, 1);
+        cluster.runFor(30 * SECOND);
+
+        assertThat(cluster.all().subList(7, NODES))
                 .allMatch(node -> DurableSchedule.set(node, SET).size() == 1);
+    }
+
+    @Test
+    void a_member_that_was_wrongly_suspected_gets_what_it_has_missed() {
+        startWithoutLoss(NODES);
+        SimulatedCluster.Node suspect = cluster.node(1);
+        List<SimulatedCluster.Node> others = new ArrayList<>(cluster.all());
+        others.remove(suspect);
+        cluster.isolate(1);
+        others.forEach(node -> node.hears(new MembershipEvent.Suspected(suspect.id)));
+        writeSteadily(0, NODES);
+
+        cluster.network().heal();
+        others.forEach(node -> node.hears(new MembershipEvent.Trusted(suspect.id)));
+        cluster.runFor(3 * SECOND);
+
+        assertThat(cluster.all())
+                .allMatch(node -> DurableSchedule.set(node, SET).size() == NODES);
+    }
+
+    @Test
+    void a_joiner_that_becomes_the_root_withholds_no_write() {
+        startWithoutLoss(NODES);
+        cluster.sending = (from, message) ->
+                message instanceof ReplicationMessage.ShardHashes ? new ReplicationMessage.Ack(0) : message;
+        writeSteadily(0, 50);
+
+        cluster.start(-1);
+        writeSteadily(50, 150);
+        cluster.runFor(2 * SECOND);
+
+        assertThat(cluster.all())
+                .allMatch(node -> DurableSchedule.set(node, SET).size() == 150);
     }
 
     @Test
     @Tag("slow")
     void each_node_stays_consistent_while_the_cluster_shrinks_below_the_relay_threshold() {
         for (int seed = 0; seed < SEEDS; seed++) {
-            ReplicationSchedule schedule =
-                    new ReplicationSchedule(seed, PeerOverlay.MAX_FULL_MESH_SIZE + (seed % 2 == 0 ? 2 : 6));
+            ReplicationSchedule schedule = new ReplicationSchedule(seed, seed % 2 == 0 ? 11 : NODES);
             schedule.writeThroughAPartition();
             schedule.writeThroughCrashesAndJoins();
             schedule.requireThatAllBecomeEqual();
@@ -330,6 +471,12 @@ class RelayTest {
         cluster.faults(LOSSY);
         cluster.startTogether(nodes);
         cluster.runFor(4 * SECOND);
+    }
+
+    private void startWithoutLoss(int nodes) {
+        cluster.faults(LinkFaults.quiet().withDelay(Delay.between(MILLI, MILLI)));
+        cluster.startTogether(nodes);
+        cluster.runFor(15 * SECOND);
     }
 
     private WaitOutcome flush(SimulatedCluster.Node node, Level level) {
