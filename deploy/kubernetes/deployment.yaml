@@ -74,6 +74,10 @@ spec:
           ports:
             - name: muster
               containerPort: 7355
+            # Leases use the same number over UDP. A NetworkPolicy should allow both protocols between these pods.
+            - name: muster-leases
+              containerPort: 7355
+              protocol: UDP
             - name: web
               containerPort: 8080
           env:

@@ -22,8 +22,9 @@ class LivenessConnectionsTest {
         try (Node first = builder().start();
                 Node last = builder().seeds(first.self().node().address()).start()) {
             for (Node node : List.of(first, last)) {
-                ActorSelection connections =
-                        node.system().classicSystem().actorSelection("/system/cluster/core/daemon/downingProvider/*");
+                ActorSelection connections = node.system()
+                        .classicSystem()
+                        .actorSelection("/system/cluster/core/daemon/downingProvider/assistant/*");
                 await().atMost(Duration.ofSeconds(30))
                         .ignoreExceptions()
                         .until(() -> connections

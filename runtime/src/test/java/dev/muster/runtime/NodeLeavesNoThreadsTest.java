@@ -44,6 +44,9 @@ class NodeLeavesNoThreadsTest {
 
         assertThat(whileRunning)
                 .contains(
+                        "muster-lease",
+                        "muster-lease-reader",
+                        "muster-lease-assistant",
                         "muster-muster-timer",
                         "muster-muster-entity-watchdog",
                         "muster-muster-subscriber-watchdog",

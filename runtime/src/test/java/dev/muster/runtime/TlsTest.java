@@ -3,7 +3,9 @@ package dev.muster.runtime;
 import static dev.muster.runtime.tls.TestCertificates.PASSWORD;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import dev.muster.membership.wire.LaneCounters;
 import dev.muster.runtime.tls.PeerCertificates;
 import dev.muster.runtime.tls.TestCertificates;
 import java.nio.file.Files;
@@ -55,6 +57,17 @@ class TlsTest {
         try (Node second =
                 Node.named("demo").tls(keysIn("node.p12")).seeds(seedAddress()).start()) {
             assertThat(second.membership().members()).hasSize(2);
+        }
+    }
+
+    @Test
+    void nodes_exchange_the_keys_of_their_lease_datagrams_over_tls() {
+        try (Node second =
+                Node.named("demo").tls(keysIn("node.p12")).seeds(seedAddress()).start()) {
+            LaneCounters lane = LaneCounters.of(second.system());
+
+            await().atMost(Duration.ofMinutes(1))
+                    .until(() -> lane.datagramsReceived().sum() > 2);
         }
     }
 

@@ -3,6 +3,7 @@ package dev.muster.membership.nodelease;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Standing;
 import dev.muster.membership.record.ClusterRecord;
+import dev.muster.membership.wire.DatagramLane;
 import java.util.BitSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +21,20 @@ public sealed interface LeaseMessage {
      * carries.
      */
     long number();
+
+    /**
+     * Returns how this message travels to {@code to}. A claim reaches the member that it names only over Artery. If just
+     * TCP is cut, the claims of the two sides could otherwise cross, and leave neither side with a quorum.
+     */
+    default DatagramLane.Mode laneMode(NodeId to) {
+        if (this instanceof Renew renewal) {
+            boolean isClaimed =
+                    renewal.claims().stream().anyMatch(claim -> claim.node().equals(to));
+            return isClaimed ? DatagramLane.Mode.ARTERY_ONLY : DatagramLane.Mode.REQUEST;
+        }
+        boolean isRequest = this instanceof Poll || (this instanceof Ballot ballot && ballot.round() == 0);
+        return isRequest ? DatagramLane.Mode.REQUEST : DatagramLane.Mode.ONE_WAY;
+    }
 
     /**
      * Requests a lease and lists the members that the sender intends to down. A claim stays in effect until a later

@@ -49,6 +49,13 @@ public final class Artery {
         return transport.localAddress().uid();
     }
 
+    /** Returns the address on which Artery listens. This may block to resolve its host. */
+    public InetSocketAddress bindAddress() {
+        Address bound = transport.bindAddress().address();
+        return new InetSocketAddress(
+                bound.getHost().orElseThrow(), bound.getPort().orElseThrow());
+    }
+
     public String dispatcher() {
         return transport.settings().Advanced().Dispatcher();
     }

@@ -15,16 +15,22 @@ import dev.muster.membership.rules.PlantedFaults;
 import dev.muster.membership.swim.MembershipView;
 import dev.muster.membership.swim.SwimExtension;
 import dev.muster.membership.swim.SwimOutput;
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.membership.threads.OverloadDetector;
 import dev.muster.membership.wire.ControlFrame;
 import dev.muster.membership.wire.ControlTransport;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.DeadLetterSuppression;
@@ -47,6 +53,9 @@ import org.slf4j.Logger;
 /**
  * Runs {@link DowningStateMachine}. The actor passes it events from Pekko, SWIM and the store, and performs its
  * outputs. It makes no protocol decisions itself.
+ *
+ * <p>The lease lapses if this actor's thread waits, so that thread only computes and writes datagrams. Everything that
+ * may block or start a thread, including logging, goes to the {@link DowningAssistant}.
  */
 final class DowningActor extends AbstractBehavior<DowningActor.Command> implements DowningOutput.Handler {
     /** The number of ticks per lease period, which gives five ticks per renewal interval. */
@@ -54,11 +63,17 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
     /** A challenge must be answered in a fixed time, however long the lease is. */
     private static final Duration MAX_TICK_INTERVAL = Duration.ofSeconds(1);
 
+    private static final String THREAD = "muster-lease";
+
     private static final Duration MISSING_TABLE_RETRY_DELAY = Duration.ofMinutes(1);
 
     sealed interface Command extends DeadLetterSuppression {}
 
-    /** A frame from another node that has not been decoded yet. */
+    /** A packet whose signature is valid, and that has not been decoded yet. */
+    @SuppressWarnings("ArrayRecordComponent") // Packets are never compared.
+    record DatagramReceived(byte[] packet) implements Command {}
+
+    /** A packet that has arrived over Artery, and has not been decoded yet. */
     record FrameReceived(ControlFrame frame) implements Command {}
 
     record ClusterEventReceived(ClusterDomainEvent event) implements Command {}
@@ -76,7 +91,7 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
 
     private record StoreReplied(ClusterRecord storedRecord, boolean isOtherClusterActive) implements Command {}
 
-    private enum Timer implements Command {
+    enum Timer implements Command {
         TICK,
         ACQUIRE,
         ASK_STORE
@@ -85,9 +100,9 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
     /**
      * The actor's dependencies and settings.
      *
-     * @param probeExecutor runs the blocking port probes
+     * @param probeExecutor runs the blocking port probes and name lookups
      * @param externalLease the lease for {@code lease-majority}; null for all other strategies
-     * @param decisionListener called with each decision before it is carried out; must not block
+     * @param decisionListener called with each decision before it is carried out, on the assistant's thread
      * @param isDirect whether this node has no proxy or firewall that could refuse a connection on behalf of another
      *     node
      * @param isDryRun whether decisions are only reported, while Pekko's resolver does the downing
@@ -109,6 +124,9 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
     private final Setup setup;
     private final TimerScheduler<Command> timers;
     private final ClusterViewBuilder viewBuilder;
+    private final DowningAssistant assistant;
+    private final LeaseTransport transport;
+    private final OverloadDetector overload;
     private final MemberExitWatcher exitWatcher;
     private final SuspendDetector suspendDetector = new SuspendDetector(nowNanos(), System.currentTimeMillis());
     private DowningStateMachine downing;
@@ -124,10 +142,17 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
         this.setup = setup;
         this.downing = new DowningStateMachine(setup.self(), setup.settings(), nowNanos(), PlantedFaults.NONE);
         this.timers = timers;
-        this.exitWatcher = new MemberExitWatcher(context, setup.extension().fileLocks(), setup.probeExecutor());
+        this.assistant = new DowningAssistant(context);
+        this.exitWatcher = new MemberExitWatcher(
+                context.getSelf(), assistant, setup.extension().fileLocks(), setup.probeExecutor());
+        this.overload = OverloadDetector.of(context.getSystem());
+        this.transport = new LeaseTransport(setup.cluster().system(), setup, assistant);
+        setup.extension().setAssistant(assistant);
+        Thread.currentThread().setName(THREAD);
         this.viewBuilder = new ClusterViewBuilder(setup.cluster().selfDataCenter());
-        timers.startTimerWithFixedDelay(
-                Timer.TICK,
+        transport.startReader(
+                NodeThreads.of(context.getSystem()),
+                context.getSelf(),
                 Collections.min(List.of(setup.settings().lease().dividedBy(TICKS_PER_LEASE), MAX_TICK_INTERVAL)));
         ActorRef quarantineAdapter = Adapter.toClassic(context.messageAdapter(
                 ThisActorSystemQuarantinedEvent.class, event -> (Input) (machine, nowNanos) ->
@@ -145,7 +170,12 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
-                .onMessage(FrameReceived.class, received -> onFrame(received.frame()))
+                .onMessage(
+                        DatagramReceived.class,
+                        received -> onPacket(transport.receiveDatagram(nowNanos(), received.packet())))
+                .onMessage(
+                        FrameReceived.class,
+                        received -> onPacket(transport.receiveFromArtery(nowNanos(), received.frame())))
                 .onMessage(ClusterEventReceived.class, received -> onClusterEvent(received.event()))
                 .onMessage(SwimOutputReceived.class, received -> onSwimOutput(received.output()))
                 .onMessage(Input.class, input -> perform(input.applyTo(downing, nowNanos())))
@@ -164,6 +194,7 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
     }
 
     private Behavior<Command> onTick() {
+        transport.tick(nowNanos());
         if (setup.settings().isLeaseEnforced() && setup.extension().hasUnleasedActors()) {
             downing.onUnleasedActorsStarted();
         }
@@ -174,11 +205,12 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
             return perform(downing.onViewChanged(nowNanos(), viewBuilder.build()));
         }
         if (suspendDetector.wasSuspended(nowNanos(), System.currentTimeMillis(), nowNanos())) {
-            log().warn("Dropped this node's lease because the machine was suspended or its wall clock "
-                    + "jumped forward; requesting a new lease");
+            log(logger -> logger.warn("Dropped this node's lease because the machine was suspended or its wall clock "
+                    + "jumped forward; requesting a new lease"));
             return perform(downing.onMachineSuspended(nowNanos()));
         }
         downing.setLeaselessPeers(setup.extension().leaselessPeers());
+        downing.setTransportOverloaded(downing.hasVictims() && isOverloaded());
         // Only voters keep liveness connections, and a node becomes a voter without any cluster event.
         exitWatcher.updateLivenessConnections(downing.livenessConnectionTargets());
         return perform(downing.tick(nowNanos()));
@@ -191,20 +223,18 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
         }
         wasUnconfirmed = !wasUnconfirmed;
         if (wasUnconfirmed) {
-            log().warn(
-                            "Locks and leaders on this node are suspended until a member can read the cluster record. {}.",
-                            isOverloaded()
-                                    ? "The likely cause is that " + OverloadDetector.EXPLANATION
-                                    : "Check that the store is reachable");
+            log(logger -> logger.warn(
+                    "Locks and leaders on this node are suspended until a member can read the cluster record. {}.",
+                    isOverloaded()
+                            ? "The likely cause is that " + OverloadDetector.EXPLANATION
+                            : "Check that the store is reachable"));
         } else {
-            log().info("The cluster record is confirmed, so locks and leaders resume");
+            log(logger -> logger.info("The cluster record is confirmed, so locks and leaders resume"));
         }
     }
 
-    private Behavior<Command> onFrame(ControlFrame frame) {
-        setup.transport()
-                .decodeOrDrop(frame, setup.codec()::isFromThisCluster, setup.codec()::decode)
-                .ifPresent(packet -> perform(downing.receive(nowNanos(), packet.from(), packet.message())));
+    private Behavior<Command> onPacket(Optional<LeaseCodec.Packet> received) {
+        received.ifPresent(packet -> perform(downing.receive(nowNanos(), packet.from(), packet.message())));
         return this;
     }
 
@@ -218,9 +248,11 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
             return this;
         }
         Picture picture = viewBuilder.build();
+        Set<NodeId> members =
+                picture.census().voters().stream().map(Voter::node).collect(Collectors.toSet());
+        transport.setMembers(members);
         perform(downing.onViewChanged(nowNanos(), picture));
-        exitWatcher.onMembersChanged(
-                picture.census().voters().stream().map(Voter::node).collect(Collectors.toSet()));
+        exitWatcher.onMembersChanged(members);
         exitWatcher.updateLivenessConnections(downing.livenessConnectionTargets());
         return this;
     }
@@ -234,6 +266,7 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
      * lease or shut down a node that has none.
      */
     private Behavior<Command> onPostStop() {
+        transport.close();
         setup.extension().setLeaseExpiry(nowNanos());
         setup.extension().setLockExpiry(nowNanos());
         if (!setup.cluster().isTerminated()) {
@@ -250,8 +283,7 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
 
     @Override
     public void onSend(DowningOutput.Send output) {
-        LeaseCodec.Packet packet = new LeaseCodec.Packet(setup.self(), output.message());
-        setup.transport().send(output.to(), setup.codec().encode(packet));
+        transport.send(nowNanos(), output.to(), output.message());
     }
 
     @Override
@@ -268,26 +300,27 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
 
     @Override
     public void onLeaseAcquired(DowningOutput.LeaseAcquired output) {
-        log().info("This node acquired a lease and can serve requests");
+        log(logger -> logger.info("This node acquired a lease and can serve requests"));
     }
 
     @Override
     public void onLeaseLost(DowningOutput.LeaseLost output) {
         if (isOverloaded()) {
-            log().warn(
-                            "This node lost its lease and has stopped serving. The likely cause is that {}.",
-                            OverloadDetector.EXPLANATION);
+            log(logger -> logger.warn(
+                    "This node lost its lease and has stopped serving. The likely cause is that {}.",
+                    OverloadDetector.EXPLANATION));
             return;
         }
         if (output.missingGrantors().isEmpty()) {
-            log().warn("This node lost its lease and has stopped serving until the cluster record in the store is "
-                    + "confirmed. Check that the store is reachable, and whether this node was paused.");
+            log(logger -> logger.warn(
+                    "This node lost its lease and has stopped serving until the cluster record in the store is "
+                            + "confirmed. Check that the store is reachable, and whether this node was paused."));
             return;
         }
-        log().warn(
-                        "This node lost its lease and has stopped serving because the members {} did not "
-                                + "grant a renewal in time. Check those members for overload, the network, and whether this node was paused.",
-                        output.missingGrantors());
+        log(logger -> logger.warn(
+                "This node lost its lease and has stopped serving because the members {} did not "
+                        + "grant a renewal in time. Check those members for overload, the network, and whether this node was paused.",
+                output.missingGrantors()));
     }
 
     @Override
@@ -295,26 +328,29 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
         if (setup.isDryRun()) {
             return;
         }
-        log().warn(
-                        "[{}] was removed while it may still hold a lease; delaying its replacement by [{}] ms",
-                        output.node(),
-                        Duration.ofNanos(output.expiryNanos() - nowNanos()).toMillis());
+        log(logger -> logger.warn(
+                "[{}] was removed while it may still hold a lease; delaying its replacement by [{}] ms",
+                output.node(),
+                Duration.ofNanos(output.expiryNanos() - nowNanos()).toMillis()));
         setup.extension().extendRemovedLeaseExpiry(output.expiryNanos());
     }
 
     @Override
     public void onFenced(DowningOutput.Fenced output) {
         if (!setup.isDryRun()) {
-            setup.swim().markDowned(output.node());
+            assistant.execute(() -> setup.swim().markDowned(output.node()));
         }
     }
 
     @Override
     public void onDown(DowningOutput.Down output) {
-        setup.decisionListener().accept(output.decision());
+        assistant.execute(() -> down(output.decision()));
+    }
+
+    private void down(Decision decision) {
+        setup.decisionListener().accept(decision);
         if (!setup.isDryRun()) {
-            output.decision()
-                    .victims()
+            decision.victims()
                     .forEach(victim -> setup.cluster().down(setup.transport().addressOf(victim)));
         }
     }
@@ -325,7 +361,7 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
     }
 
     private Behavior<Command> acquireExternalLease() {
-        getContext().pipeToSelf(requireExternalLease().acquire(), (isHeld, failure) -> {
+        pipeToSelf(requireExternalLease()::acquire, (isHeld, failure) -> {
             boolean isAcquired = failure == null && Boolean.TRUE.equals(isHeld);
             Input result = isAcquired
                     ? DowningStateMachine::onExternalLeaseAcquired
@@ -337,6 +373,10 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
 
     @Override
     public void onReleaseExternalLease(DowningOutput.ReleaseExternalLease output) {
+        assistant.execute(this::releaseExternalLease);
+    }
+
+    private void releaseExternalLease() {
         CompletionStage<Boolean> released = requireExternalLease().release();
         released.whenComplete((isReleased, failure) -> {
             if (failure != null || !Boolean.TRUE.equals(isReleased)) {
@@ -364,21 +404,29 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
             // The founder of a cluster is in the record from the start, so no read is needed.
             return onStoreReply(next.knownRecord());
         } else if (isFirstAttachment) {
-            pipeStoreReply(next.recordClient().read());
+            pipeStoreReply(ClusterRecordClient::read);
         }
         return this;
     }
 
-    private void pipeStoreReply(CompletionStage<ClusterRecord> request) {
+    private void pipeStoreReply(Function<ClusterRecordClient, CompletionStage<ClusterRecord>> request) {
         RecordStoreAttached store = requireRecordStore();
-        CompletionStage<StoreReplied> checked = request.thenCompose(stored ->
-                stored.clusterId() == store.clusterId() || stored.voters().isEmpty()
+        Supplier<CompletionStage<StoreReplied>> checked = () -> request.apply(store.recordClient())
+                .thenCompose(stored -> stored.clusterId() == store.clusterId()
+                                || stored.voters().isEmpty()
                         ? CompletableFuture.completedStage(new StoreReplied(stored, false))
                         : store.recordClient()
                                 .probeMembers(stored)
                                 .thenApply(probed -> new StoreReplied(
                                         stored, probed.evidence().showsLife())));
-        getContext().pipeToSelf(checked, (reply, failure) -> reply != null ? reply : classifyFailure(failure));
+        pipeToSelf(checked, (reply, failure) -> reply != null ? reply : classifyFailure(failure));
+    }
+
+    /** Starts a request on the assistant, and sends this actor its outcome. */
+    private <T> void pipeToSelf(Supplier<CompletionStage<T>> request, BiFunction<T, Throwable, Command> toCommand) {
+        org.apache.pekko.actor.typed.ActorRef<Command> self = getContext().getSelf();
+        assistant.execute(
+                () -> request.get().whenComplete((result, failure) -> self.tell(toCommand.apply(result, failure))));
     }
 
     private static Input classifyFailure(Throwable failure) {
@@ -394,24 +442,24 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
             return this;
         }
         if (storedRecord.revision() < lastStoredRecord.revision()) {
-            log().warn("The store returned an older cluster record than before, probably "
+            log(logger -> logger.warn("The store returned an older cluster record than before, probably "
                     + "because it was restored from a backup. Restart all nodes; until then, "
-                    + "joining nodes cannot obtain a lease.");
+                    + "joining nodes cannot obtain a lease."));
         }
         lastStoredRecord = storedRecord;
         perform(downing.onStoreReply(nowNanos(), storedRecord));
         if (downing.isBlockedByOtherCluster() && !hasLoggedOtherCluster) {
             hasLoggedOtherCluster = true;
-            log().warn(
-                            "This node cannot serve while the store records another cluster, at {}. That cluster is "
-                                    + "replaced if it is dead. To join it instead, list its hosts in muster.seeds.",
-                            storedRecord.voters());
+            log(logger -> logger.warn(
+                    "This node cannot serve while the store records another cluster, at {}. That cluster is "
+                            + "replaced if it is dead. To join it instead, list its hosts in muster.seeds.",
+                    storedRecord.voters()));
         }
         return this;
     }
 
     private Behavior<Command> readRecord() {
-        pipeStoreReply(requireRecordStore().recordClient().read());
+        pipeStoreReply(ClusterRecordClient::read);
         return this;
     }
 
@@ -424,7 +472,7 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
     public void onWriteRecord(DowningOutput.WriteRecord output) {
         ClusterRecord next = output.next();
         long clusterId = next.clusterId() == 0 ? requireRecordStore().clusterId() : next.clusterId();
-        pipeStoreReply(requireRecordStore().recordClient().replace(next.withClusterId(clusterId)));
+        pipeStoreReply(client -> client.replace(next.withClusterId(clusterId)));
     }
 
     private RecordStoreAttached requireRecordStore() {
@@ -435,11 +483,11 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
     }
 
     private boolean isOverloaded() {
-        return OverloadDetector.of(getContext().getSystem()).isOverloaded(nowNanos());
+        return overload.isOverloaded(nowNanos());
     }
 
-    private Logger log() {
-        return OneLineLogger.of(getContext());
+    private void log(Consumer<Logger> statement) {
+        assistant.runWithContext(context -> statement.accept(OneLineLogger.of(context)));
     }
 
     private static long nowNanos() {

@@ -21,6 +21,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Selects the members that this node claims for downing, by applying the table in {@link DowningReason}. The surviving
@@ -40,6 +41,9 @@ final class DowningCandidates {
 
     private static final int LEASES_AFTER_LATENESS = 2;
 
+    /** Bounds the wait for an overloaded transport, because the link may be broken and the load may never end. */
+    private static final int LEASES_FOR_TRANSPORT = 10;
+
     private final NodeId self;
     private final long leaseNanos;
     private final long turnDelayNanos;
@@ -51,6 +55,7 @@ final class DowningCandidates {
     private long lastUpdateNanos;
     private long lastAccusationNanos;
     private long lateUntilNanos;
+    private @Nullable Long doubtsTransportSinceNanos;
     /** After an outage, connections return one by one, and the first quorum must not down those that come last. */
     private long reconnectingUntilNanos;
 
@@ -83,6 +88,20 @@ final class DowningCandidates {
             onLate(nowNanos);
         }
         lastUpdateNanos = nowNanos;
+    }
+
+    /** Sets whether this node's own transport may be the reason why members are unreachable. */
+    void setDoubtsTransport(long nowNanos, boolean isInDoubt) {
+        if (!isInDoubt) {
+            doubtsTransportSinceNanos = null;
+        } else if (doubtsTransportSinceNanos == null) {
+            doubtsTransportSinceNanos = nowNanos;
+        }
+    }
+
+    boolean isWaitingForTransport(long nowNanos) {
+        Long sinceNanos = doubtsTransportSinceNanos;
+        return sinceNanos != null && nowNanos - sinceNanos < LEASES_FOR_TRANSPORT * leaseNanos;
     }
 
     private boolean isLate(long nowNanos) {

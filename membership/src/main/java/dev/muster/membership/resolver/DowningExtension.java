@@ -54,6 +54,7 @@ public final class DowningExtension implements Extension {
     private final ApplicationCode applicationCode;
 
     private volatile @Nullable ActorRef actor;
+    private volatile Executor assistant = Runnable::run;
 
     DowningExtension(ExtendedActorSystem system) {
         this.threads = NodeThreads.of(system);
@@ -192,6 +193,10 @@ public final class DowningExtension implements Extension {
         actor = downingActor;
     }
 
+    void setAssistant(Executor downingAssistant) {
+        assistant = downingAssistant;
+    }
+
     void noteUnleasedActors() {
         hasUnleasedActors = true;
     }
@@ -207,7 +212,7 @@ public final class DowningExtension implements Extension {
     void setLeaseExpiry(long expiryNanos) {
         leaseExpiryNanos = expiryNanos;
         if (!firstLease.isDone() && mayAct()) {
-            firstLease.complete(null);
+            assistant.execute(() -> firstLease.complete(null)); // Its callbacks may start threads.
         }
     }
 

@@ -105,6 +105,7 @@ public final class DowningStateMachine {
     private long publishedExpiryNanos;
     private boolean hadLease;
     private boolean hasDownedSelf;
+    private boolean isTransportOverloaded;
 
     /** Creates the state machine of a node that has just started and is not a member yet. */
     public DowningStateMachine(NodeId self, DowningSettings settings, long nowNanos, PlantedFaults faults) {
@@ -240,6 +241,16 @@ public final class DowningStateMachine {
     /** Replaces the set of other nodes that advertise that they have no lease. */
     public void setLeaselessPeers(Set<NodeId> peers) {
         leaseless.setAdvertised(faults.disables(DowningRule.LEASELESS_MEMBERS_GO) ? Set.of() : peers);
+    }
+
+    /** Sets whether Artery's threads run late, which delays the failure detector but not the leases. */
+    void setTransportOverloaded(boolean isOverloaded) {
+        isTransportOverloaded = isOverloaded;
+    }
+
+    /** Returns whether the current view calls for downing any member. */
+    boolean hasVictims() {
+        return !judgement.victims().isEmpty();
     }
 
     /** Notes that this node hosts actors that do not check the lease, so that it stops within their removal margin. */
@@ -488,6 +499,7 @@ public final class DowningStateMachine {
             holder.dropLease(nowNanos);
         } else {
             candidates.update(nowNanos, picture);
+            candidates.setDoubtsTransport(nowNanos, doubtsTransport(nowNanos));
             decisions.probeSuspectedMembers(nowNanos, picture.census(), suspected, outputs);
             decisions.reportDownedMembersAsFenced(picture.census(), outputs);
             SortedSet<NodeId> dead = deadMembers.findDeadMembers(picture.census());
@@ -540,6 +552,15 @@ public final class DowningStateMachine {
         assert !hasLease(nowNanos) || !recordUpdater.isBlockedByOtherCluster()
                 : "a lease beside a recorded cluster in " + this;
         return outputs;
+    }
+
+    /** Returns whether a member that is unreachable through an overloaded transport still renews its lease. */
+    private boolean doubtsTransport(long nowNanos) {
+        return isTransportOverloaded
+                && judgement.victims().stream()
+                        .anyMatch(node -> !exitHints.isSilent(nowNanos, node)
+                                && !claimTracker.claims().containsKey(node)
+                                && !picture.isHeard(node));
     }
 
     /** A lease lasts at most one period, and ends when the node downs itself. */
@@ -642,7 +663,10 @@ public final class DowningStateMachine {
             case EXIT_REPORTED -> otherMembers(deadMembers.findDeadMembers(census), deadMembers::isExitReported);
             case PORT_REFUSED ->
                 otherMembers(deadMembers.findDeadMembers(census), node -> !deadMembers.isExitReported(node));
-            case UNREACHABLE -> candidates.isStable(nowNanos) ? judgement.victims() : List.of();
+            case UNREACHABLE ->
+                candidates.isStable(nowNanos) && !candidates.isWaitingForTransport(nowNanos)
+                        ? judgement.victims()
+                        : List.of();
             case EVICTED_ON_A_HINT ->
                 otherMembers(
                         exitHints.findPresumedDead(nowNanos),

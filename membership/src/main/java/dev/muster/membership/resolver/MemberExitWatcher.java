@@ -8,11 +8,9 @@ import dev.muster.membership.exit.PortProber;
 import dev.muster.membership.resolver.DowningActor.Command;
 import dev.muster.membership.resolver.DowningActor.Input;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
@@ -23,32 +21,52 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
  * connections, and sends the results to {@link DowningActor}. Not thread safe; that actor owns it.
  */
 final class MemberExitWatcher {
-    private final ActorContext<Command> context;
+    private final org.apache.pekko.actor.typed.ActorRef<Command> owner;
+    private final DowningAssistant assistant;
     private final Executor blockingExecutor;
-    private final Map<NodeId, ActorRef> livenessConnections = new HashMap<>();
     private final NodeFileLocks fileLocks;
-    private final Set<NodeId> knownMembers = new HashSet<>();
+    private Set<NodeId> knownMembers = Set.of();
+    private Set<NodeId> livenessTargets = Set.of();
 
-    MemberExitWatcher(ActorContext<Command> context, NodeFileLocks fileLocks, Executor blockingExecutor) {
+    /** Confined to the assistant, whose children these actors are. */
+    private final Map<NodeId, ActorRef> livenessConnections = new HashMap<>();
+
+    MemberExitWatcher(
+            org.apache.pekko.actor.typed.ActorRef<Command> owner,
+            DowningAssistant assistant,
+            NodeFileLocks fileLocks,
+            Executor blockingExecutor) {
+        this.owner = owner;
+        this.assistant = assistant;
         this.fileLocks = fileLocks;
-        this.context = context;
         this.blockingExecutor = blockingExecutor;
     }
 
     /** Checks whether each new member holds a file lock on this machine, and forgets removed members. */
     void onMembersChanged(Set<NodeId> members) {
         knownMembers.stream().filter(node -> !members.contains(node)).forEach(fileLocks::forget);
-        knownMembers.retainAll(members);
         List<NodeId> added =
                 members.stream().filter(node -> !knownMembers.contains(node)).toList();
-        knownMembers.addAll(added);
+        knownMembers = members;
         if (!added.isEmpty()) {
-            blockingExecutor.execute(() -> added.forEach(fileLocks::check));
+            runBlocking(() -> added.forEach(fileLocks::check));
         }
+    }
+
+    /** The pool may have to start a thread, so even submitting the task is left to the assistant. */
+    private void runBlocking(Runnable task) {
+        assistant.execute(() -> blockingExecutor.execute(task));
     }
 
     /** Keeps a liveness connection to each of {@code targets} and closes all others. */
     void updateLivenessConnections(Set<NodeId> targets) {
+        if (!targets.equals(livenessTargets)) {
+            livenessTargets = targets;
+            assistant.runWithContext(context -> connect(context, targets));
+        }
+    }
+
+    private void connect(ActorContext<?> context, Set<NodeId> targets) {
         livenessConnections.entrySet().removeIf(connection -> {
             boolean isObsolete = !targets.contains(connection.getKey());
             if (isObsolete) {
@@ -59,9 +77,7 @@ final class MemberExitWatcher {
         for (NodeId node : targets) {
             livenessConnections.computeIfAbsent(node, target -> {
                 Input onClosed = (downing, nowNanos) -> downing.onConnectionClosed(nowNanos, target);
-                ActorRef self = Adapter.toClassic(context.getSelf());
-                return Adapter.actorOf(
-                        context, LivenessConnection.props(target, () -> self.tell(onClosed, ActorRef.noSender())));
+                return Adapter.actorOf(context, LivenessConnection.props(target, () -> owner.tell(onClosed)));
             });
         }
     }
@@ -71,9 +87,14 @@ final class MemberExitWatcher {
      * {@code isDirect}, and never while the node holds its file lock.
      */
     void startProbe(NodeId node, boolean isDirect) {
-        context.pipeToSelf(
-                CompletableFuture.supplyAsync(() -> checkLockThenPort(node, isDirect), blockingExecutor),
-                (result, failure) -> failure == null ? result : probed(node, PortStatus.INCONCLUSIVE));
+        runBlocking(() -> {
+            Input result = probed(node, PortStatus.INCONCLUSIVE);
+            try {
+                result = checkLockThenPort(node, isDirect);
+            } finally {
+                owner.tell(result);
+            }
+        });
     }
 
     /** Blocks, so it must not run on the actor's thread. */

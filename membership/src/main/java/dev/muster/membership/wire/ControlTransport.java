@@ -139,7 +139,8 @@ public final class ControlTransport {
                 builder -> builder.match(ControlFrame.class, wrapFrame::apply).match(commandClass, command -> command));
     }
 
-    private void recordDrop(FrameDropReason reason, String detail) {
+    /** Counts a dropped frame, and may log {@code detail}, which must not include its content. */
+    public void recordDrop(FrameDropReason reason, String detail) {
         counters.recordDropped(reason, detail, System.nanoTime());
     }
 }

@@ -18,6 +18,7 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.KeepMajority;
 import dev.muster.membership.downing.LeaseMajority;
 import dev.muster.membership.downing.PartitionSketch;
+import dev.muster.membership.downing.Standing;
 import dev.muster.membership.exit.DeadMemberTracker.PortStatus;
 import dev.muster.membership.nodelease.LeaseMessage;
 import dev.muster.membership.nodelease.LeaseMessage.Claim;
@@ -25,6 +26,7 @@ import dev.muster.membership.nodelease.LeaseMessage.RemainingLease;
 import dev.muster.membership.nodelease.LeasePolls;
 import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.swim.Status;
+import dev.muster.membership.wire.DatagramLane;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -301,6 +303,47 @@ class DowningStateMachineTest {
 
         assertThat(downs(node.run(900))).isEmpty();
         assertThat(downs(node.run(100))).containsExactly("SPLIT D, E");
+    }
+
+    @Test
+    void an_overloaded_node_waits_ten_leases_before_it_claims_an_unreachable_member_that_still_renews() {
+        among(node, "{A, B, C}", B);
+        node.run(3_000);
+        node.downing.setTransportOverloaded(true);
+        node.look("{A, B} | {C}");
+        List<DowningOutput> outputs = new ArrayList<>();
+
+        for (int renewal = 0; renewal < 58; renewal++) {
+            assertThat(node.asks(C)).contains(DowningHarness.vote(C, renewal + 1, LeaseMessage.Grant.GRANTED));
+            outputs.addAll(node.run(500));
+        }
+        assertThat(downs(outputs)).isEmpty();
+        for (int renewal = 0; renewal < 12; renewal++) {
+            node.asks(C);
+            outputs.addAll(node.run(500));
+        }
+
+        assertThat(downs(outputs)).containsExactly("SPLIT C");
+    }
+
+    @Test
+    void an_overloaded_node_downs_a_silent_member_as_soon_as_any_other_node() {
+        among(node, "{A, B, C}", B);
+        node.run(3_000);
+        node.downing.setTransportOverloaded(true);
+
+        node.look("{A, B} | {C}");
+
+        assertThat(downs(node.run(1_000))).containsExactly("SPLIT C");
+    }
+
+    @Test
+    void a_claim_reaches_the_member_that_it_names_only_over_artery() {
+        LeaseMessage renewal = new LeaseMessage.Renew(
+                1, List.of(DowningHarness.claim(C, LeaseMessage.Claim.Kind.UNREACHABLE)), 0, Standing.VOTER);
+
+        assertThat(renewal.laneMode(C)).isEqualTo(DatagramLane.Mode.ARTERY_ONLY);
+        assertThat(renewal.laneMode(B)).isEqualTo(DatagramLane.Mode.REQUEST);
     }
 
     @Test

@@ -25,6 +25,7 @@ record MusterNode(Node node, NodeLease lease) implements HostedNode {
                 .data(dataDirectory)
                 .entity(Tally.class, Tally::new)
                 .start();
+        MessageCounter.countDatagramsOf(node.system().classicSystem());
         return new MusterNode(node, NodeLease.of(node.system()));
     }
 

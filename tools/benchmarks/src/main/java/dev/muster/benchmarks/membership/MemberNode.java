@@ -5,6 +5,7 @@ import com.typesafe.config.ConfigFactory;
 import dev.muster.benchmarks.process.ChildCommandServer;
 import dev.muster.benchmarks.process.HostMachine;
 import dev.muster.benchmarks.process.NamedValues;
+import dev.muster.membership.wire.LaneCounters;
 import java.time.Duration;
 import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.ActorSystem;
@@ -79,7 +80,7 @@ public final class MemberNode {
             throw new IllegalStateException(
                     "Only " + countReachableMembers() + " of " + expectedMembers + " members were up and reachable");
         }
-        return MembershipTrafficMeter.snapshot()
+        return MembershipTrafficMeter.snapshot(LaneCounters.of(cluster.system()))
                 .with("cpu", HostMachine.processCpuNanos())
                 .with("now", System.nanoTime());
     }

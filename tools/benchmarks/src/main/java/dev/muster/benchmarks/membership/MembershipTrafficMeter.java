@@ -2,6 +2,7 @@ package dev.muster.benchmarks.membership;
 
 import dev.muster.benchmarks.process.NamedValues;
 import dev.muster.benchmarks.process.SentMessageInstrument;
+import dev.muster.membership.wire.LaneCounters;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
@@ -26,11 +27,14 @@ public final class MembershipTrafficMeter extends SentMessageInstrument {
         }
     }
 
-    /** Returns the total message count and the bytes per category sent so far. */
-    static NamedValues snapshot() {
-        NamedValues params = NamedValues.empty().with("messages", MESSAGES.sum());
+    /** Returns the total message count and the bytes per category sent so far, including the lease datagrams. */
+    static NamedValues snapshot(LaneCounters lane) {
+        NamedValues params = NamedValues.empty()
+                .with("messages", MESSAGES.sum() + lane.datagramsSent().sum());
         for (TrafficCategory category : TrafficCategory.values()) {
-            params = params.with(category.name(), adderOf(category).sum());
+            long datagramBytes =
+                    category == TrafficCategory.LEASES ? lane.bytesSent().sum() : 0;
+            params = params.with(category.name(), adderOf(category).sum() + datagramBytes);
         }
         return params;
     }
