@@ -3,6 +3,7 @@ package dev.muster.membership.swim;
 import dev.muster.membership.swim.MemberState.Metadata;
 import dev.muster.membership.swim.SwimMessage.RecipientStatus;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Maintains this node's own member state: it publishes metadata, announces leaving, and refutes suspicions and other
@@ -16,8 +17,14 @@ final class LocalMember {
     /** Whether this node has been expelled, or has announced that it has left. */
     private boolean isGone;
 
+    private @Nullable Long lastRefutationNanos;
+
     LocalMember(SwimState state) {
         this.state = state;
+    }
+
+    boolean hasRefutedSince(long sinceNanos) {
+        return lastRefutationNanos != null && lastRefutationNanos - sinceNanos >= 0;
     }
 
     void setMetadata(long nowNanos, byte[] metadata) {
@@ -105,6 +112,7 @@ final class LocalMember {
         if (tryRaiseIncarnation(nowNanos, suspicion)) {
             state.increment(SwimCounter.REFUTATIONS);
             state.lastStatusChangeNanos = nowNanos;
+            lastRefutationNanos = nowNanos;
             state.worsenHealth(1);
         }
     }

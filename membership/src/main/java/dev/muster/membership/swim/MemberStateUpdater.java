@@ -51,6 +51,9 @@ final class MemberStateUpdater {
      */
     private static final int MAX_QUEUE_SIZE_FOR_TOMBSTONE_GOSSIP = 256;
 
+    /** A single failed probe can worsen local health by two. */
+    private static final int MIN_DOUBTFUL_HEALTH_SCORE = 3;
+
     private static final int MAX_ECHOES_PER_PERIOD = 256;
 
     private static final long NEVER_NANOS = Long.MAX_VALUE / 4;
@@ -168,12 +171,30 @@ final class MemberStateUpdater {
     void markOverdueSuspectsUnreachable(long nowNanos) {
         for (NodeId suspect : suspicions.overdueSuspects(suspicionClockNanos(nowNanos))) {
             MemberState current = state.table.find(suspect);
-            suspicions.cancel(suspect);
-            if (current != null && current.status() == Status.SUSPECT) {
+            if (current == null || current.status() != Status.SUSPECT) {
+                suspicions.cancel(suspect);
+            } else if (isDoubtful(nowNanos, current)) {
+                suspicions.postpone(suspect, suspicionClockNanos(nowNanos) + state.protocolPeriodNanos);
+            } else {
                 state.increment(SwimCounter.CONVICTIONS);
                 applyTransition(nowNanos, current, current.asUnreachable());
             }
         }
+    }
+
+    /**
+     * A sick node misses refutations for the same reason that it has missed the ack. Every other node that has received
+     * the suspicion runs its own timer, so a real failure is still declared. The survivors of a mass failure have bad
+     * local health too, and may get no confirmation, but nobody suspects them.
+     */
+    private boolean isDoubtful(long nowNanos, MemberState suspect) {
+        long maxTimeoutNanos = (long)
+                (state.minSuspicionTimeoutNanos() * state.settings.suspicion().factor());
+        return state.isEnabled(SwimRule.SELF_DOUBT)
+                && state.health.score() >= MIN_DOUBTFUL_HEALTH_SCORE
+                && localMember.hasRefutedSince(nowNanos - 2 * maxTimeoutNanos)
+                && suspect.suspectingNodes()
+                        .equals(SuspectingNodes.of(state.self.node().uid()));
     }
 
     /**
@@ -370,7 +391,7 @@ final class MemberStateUpdater {
     /** Stores a member's new state, updates its suspicion timer, gossips the change and emits an output. */
     private void applyTransition(long nowNanos, MemberState before, MemberState after) {
         state.lastChangeNanos = nowNanos;
-        if (before.status() != Status.ALIVE || after.status() != Status.ALIVE) {
+        if (isUrgent(before, after)) {
             state.lastStatusChangeNanos = nowNanos;
         }
         if (after.status().isFinal()) {
@@ -386,6 +407,16 @@ final class MemberStateUpdater {
             }
         }
         state.emit(new SwimOutput.MemberChanged(Optional.of(before), after));
+    }
+
+    /** A departure or the removal of an unreachable member races no timeout, and Pekko reports it to every member. */
+    private static boolean isUrgent(MemberState before, MemberState after) {
+        return switch (after.status()) {
+            case ALIVE -> before.status() != Status.ALIVE;
+            case SUSPECT, UNREACHABLE -> true;
+            case REMOVED -> before.status() != Status.UNREACHABLE;
+            case LEFT -> false;
+        };
     }
 
     private void updateSuspicionTimer(long nowNanos, MemberState before, MemberState after) {

@@ -205,6 +205,9 @@ final class Prober {
         if (nowNanos - probe.deadlineNanos >= 0) {
             currentProbe = null;
             finishProbe(nowNanos, probe);
+            if (probe.ackKind == AckKind.NONE && state.isEnabled(SwimRule.SILENT_HELPERS)) {
+                retryTarget = findSilentHelper(probe);
+            }
         }
     }
 
@@ -237,6 +240,20 @@ final class Prober {
             worsenHealthAfterFailedProbe(probe);
             updater.suspectAfterFailedProbe(nowNanos, probe.target, probe.incarnation, true);
         }
+    }
+
+    /**
+     * Members often fail together, and each failed probe then slows this node, so that its round can take minutes to
+     * reach the last of them.
+     */
+    private @Nullable NodeId findSilentHelper(Probe probe) {
+        for (NodeId helper : probe.helpers) {
+            MemberState helperState = state.table.find(helper);
+            if (helperState != null && SwimState.isAlive(helperState) && !probe.nackSenders.contains(helper)) {
+                return helper;
+            }
+        }
+        return null;
     }
 
     private boolean isVoid(Probe probe) {
@@ -337,7 +354,12 @@ final class Prober {
     private void onAckForOwnProbe(long nowNanos, NodeId from, Probe probe) {
         if (from.equals(probe.target)) {
             state.increment(SwimCounter.PROBES_ANSWERED);
-            state.improveHealth();
+            // A late ack has cost the messages of all helpers. In a small cluster, detection needs every node's probes.
+            if (probe.hasAskedHelpers && state.isEnabled(SwimRule.LATE_ACKS) && state.isLargeCluster()) {
+                state.worsenHealth(1);
+            } else {
+                state.improveHealth();
+            }
             if (!probe.isStalled) {
                 recordDirectAck(nowNanos, from, probe.sentNanos);
             }

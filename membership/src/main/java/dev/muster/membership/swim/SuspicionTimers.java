@@ -83,6 +83,21 @@ final class SuspicionTimers {
         }
     }
 
+    /** Moves a suspect's timer so that it expires at the given time. Confirmations still shorten it. */
+    void postpone(NodeId suspect, long deadlineNanos) {
+        Suspicion current = timers.get(suspect);
+        if (current != null) {
+            put(
+                    suspect,
+                    new Suspicion(
+                            current.startedNanos() + deadlineNanos - current.deadlineNanos(),
+                            current.minTimeoutNanos(),
+                            current.maxTimeoutNanos(),
+                            current.expectedConfirmations(),
+                            current.confirmations()));
+        }
+    }
+
     int size() {
         return timers.size();
     }

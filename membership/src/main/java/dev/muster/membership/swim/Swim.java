@@ -53,8 +53,6 @@ public final class Swim {
      */
     static final long MAX_INCARNATION = 1L << 61;
 
-    private static final int MAX_MEMBERS_FOR_EAGER_GOSSIP = 8;
-
     private final SwimState state;
     private final MemberStateUpdater updater;
     private final Prober prober;
@@ -355,8 +353,7 @@ public final class Swim {
         long waitNanos = isUrgent
                 ? state.health.score() * state.settings.gossip().interval().toNanos()
                 : state.protocolPeriodNanos;
-        return state.table.size() > MAX_MEMBERS_FOR_EAGER_GOSSIP
-                && nowNanos - lastGossipNanos < Math.min(waitNanos, state.protocolPeriodNanos);
+        return state.isLargeCluster() && nowNanos - lastGossipNanos < Math.min(waitNanos, state.protocolPeriodNanos);
     }
 
     /**

@@ -63,5 +63,14 @@ public enum SwimRule {
      */
     SHARED_BLAME,
     /** A late tick worsens local health. */
-    LATE_TIMERS
+    LATE_TIMERS,
+    /**
+     * A node that has bad local health, and was recently suspected itself, does not declare a member unreachable that no
+     * other node suspects.
+     */
+    SELF_DOUBT,
+    /** After a failed probe, the next target is a helper that did not respond either. */
+    SILENT_HELPERS,
+    /** In a large cluster, an ack that arrives after its timeout worsens local health. */
+    LATE_ACKS
 }

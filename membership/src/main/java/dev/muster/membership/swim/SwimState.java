@@ -30,6 +30,8 @@ final class SwimState {
     /** The size of an ack packet, excluding its gossip and the host names of its sender and subject. */
     private static final int HEADER_BYTES = 72;
 
+    private static final int MAX_PEERS_IN_SMALL_CLUSTER = 8;
+
     final SwimSettings settings;
     final Set<SwimRule> rules;
     final RandomGenerator random;
@@ -55,7 +57,7 @@ final class SwimState {
     /** The time at which any member state last changed. */
     long lastChangeNanos;
 
-    /** When a member last changed its status or this node refuted a suspicion, if that has happened. */
+    /** When a member last changed its status urgently or this node refuted a suspicion, if that has happened. */
     @Nullable
     Long lastStatusChangeNanos;
 
@@ -112,6 +114,10 @@ final class SwimState {
         List<SwimOutput> drained = outputs;
         outputs = new ArrayList<>(2);
         return drained;
+    }
+
+    boolean isLargeCluster() {
+        return table.size() > MAX_PEERS_IN_SMALL_CLUSTER;
     }
 
     /** Returns the number of alive and suspect members, including this node. */
