@@ -8,11 +8,17 @@ import java.util.Map;
 
 /**
  * The settings that let Pekko Cluster run slowly while membership is settled. Pekko's timers cannot change their
- * intervals, so they get the slow ones, and {@link ClusterPacer} adds ticks at the original rate when they are needed.
+ * intervals, so they get the slow ones, and {@link ClusterPacer} adds the ticks and messages that a change needs.
  */
 public final class ClusterPace {
     /** Heartbeats at this multiple of their interval still arrive well within the acceptable pause of each profile. */
     public static final int SLOWDOWN = 4;
+
+    /**
+     * {@link GossipStar} spreads the changes, so Pekko's random gossip only repairs what that misses. Its cost grows with
+     * the time that a change takes, and it triples its rate meanwhile.
+     */
+    public static final int GOSSIP_SLOWDOWN = 25;
 
     private static final String DETECTOR = "pekko.cluster.failure-detector";
 
@@ -38,9 +44,10 @@ public final class ClusterPace {
     public static Config slowDown(Config config) {
         Map<String, Object> values = new LinkedHashMap<>();
         values.put(DETECTOR + "." + SLOWDOWN_KEY, SLOWDOWN);
-        for (String key : List.of(GOSSIP, LEADER, REAPER, HEARTBEAT)) {
+        for (String key : List.of(LEADER, REAPER, HEARTBEAT)) {
             values.put(key, config.getDuration(key).toMillis() * SLOWDOWN + " ms");
         }
+        values.put(GOSSIP, config.getDuration(GOSSIP).toMillis() * GOSSIP_SLOWDOWN + " ms");
         // Pekko measures this wait by counting the leader's ticks, which are its own and those of the pacer.
         if (config.getString(WEAKLY_UP).matches("\\d.*")) { // It can also be on or off.
             values.put(WEAKLY_UP, config.getDuration(WEAKLY_UP).toMillis() * (SLOWDOWN + 1) + " ms");

@@ -1,13 +1,13 @@
 package dev.muster.membership.pekko;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.pekko.actor.AbstractActorWithTimers;
@@ -28,40 +28,34 @@ import org.apache.pekko.cluster.UniqueAddress;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Drives Pekko's gossip, leader, reaper and heartbeats at their full rate while membership is not settled, by sending
- * them the messages of their own timers. See {@link ClusterPace}.
+ * Drives Pekko's leader and reaper at their full rate while membership is not settled, by sending them the messages of
+ * their own timers. See {@link ClusterPace}. These ticks are local. {@link GossipStar} decides who gets gossip, and
+ * {@link ExtraMonitors} who gets a heartbeat beyond Pekko's slow ones.
  *
  * <p>A cluster event, a change in SWIM's view or a late heartbeat starts the ticks at once. They stop when there has
- * been none of these for a few heartbeats, and all members are up, healthy and have seen the same gossip.
- *
- * <p>If all members of a large cluster sped up, one change would cost more than the cluster can bear. There, gossip
- * goes through the leader (see {@link GossipStar}), and a node sends faster heartbeats only while one is overdue. In any
- * cluster, a tick is skipped while Pekko's daemon has not handled the previous one. The pacer also runs the
- * {@link ExtraMonitors}.
+ * been none of these for a few heartbeats, and all members are up, healthy and have seen the same gossip. A tick is
+ * skipped while Pekko's daemon has not handled the previous one.
  */
 public final class ClusterPacer extends AbstractActorWithTimers {
     private static final String DAEMON = "/system/cluster/core/daemon";
     private static final String HEARTBEAT_RECEIVER = "/system/cluster/heartbeatReceiver";
     private static final Duration USUAL_HANDSHAKE_INTERVAL = Duration.ofSeconds(1);
 
-    private static final int MAX_SMALL_CLUSTER = 8;
-
     /**
      * The pacer's connection to SWIM.
      *
-     * @param takeOverdueHeartbeat returns whether a heartbeat has been overdue since the previous call
-     * @param setListener sets the action to run when either function may have a new result
+     * @param setListener sets the action to run when a condition may have changed or a heartbeat is overdue
      */
-    public record SwimSignals(
-            Function<UniqueAddress, PeerCondition> conditionOf,
-            BooleanSupplier takeOverdueHeartbeat,
-            Consumer<Runnable> setListener) {}
+    public record SwimSignals(Function<UniqueAddress, PeerCondition> conditionOf, Consumer<Runnable> setListener) {}
+
+    /** An event which shows that messages to or from a peer were lost. */
+    public interface Loss {
+        Address peer();
+    }
 
     private enum Signal implements DeadLetterSuppression {
         WAKE,
-        GOSSIP,
-        EXTRA_GOSSIP,
-        HEARTBEAT,
+        TICK,
         HANDSHAKE
     }
 
@@ -69,15 +63,11 @@ public final class ClusterPacer extends AbstractActorWithTimers {
     private final SwimSignals swim;
     private final GossipStar<Address> star;
     private final ExtraMonitors<UniqueAddress> extraMonitors;
-    private final Duration gossipInterval;
-    private final Duration heartbeatInterval;
+    private final Duration tickInterval;
+    private final long quietPeriodNanos;
     private final ActorSelection daemon = getContext().actorSelection(DAEMON);
-    private final ActorSelection heartbeatSender = getContext().actorSelection(DAEMON + "/heartbeatSender");
     /** The addresses of current and former members. */
     private final Set<Address> memberAddresses = new HashSet<>();
-
-    /** The members that can answer, if this node was the center of the star at the last tick. */
-    private List<Address> starMembers = List.of();
 
     private long restNanos;
     private boolean isDaemonBusy;
@@ -86,11 +76,11 @@ public final class ClusterPacer extends AbstractActorWithTimers {
         this.cluster = cluster;
         this.swim = swim;
         this.star = new GossipStar<>(cluster.selfAddress());
-        this.extraMonitors = new ExtraMonitors<>(cluster.selfUniqueAddress());
-        this.gossipInterval =
-                Duration.ofNanos(cluster.settings().GossipInterval().toNanos() / slowdown);
-        this.heartbeatInterval =
-                Duration.ofNanos(cluster.settings().HeartbeatInterval().toNanos() / slowdown);
+        this.tickInterval =
+                Duration.ofNanos(cluster.settings().LeaderActionsInterval().toNanos() / slowdown);
+        long heartbeatIntervalNanos = cluster.settings().HeartbeatInterval().toNanos();
+        this.extraMonitors = new ExtraMonitors<>(cluster.selfUniqueAddress(), heartbeatIntervalNanos);
+        this.quietPeriodNanos = ClusterPace.SLOWDOWN * (heartbeatIntervalNanos / slowdown);
     }
 
     /** Starts the pacer if Pekko's intervals have been lengthened. */
@@ -115,6 +105,7 @@ public final class ClusterPacer extends AbstractActorWithTimers {
                 ClusterEvent.MemberEvent.class,
                 ClusterEvent.ReachabilityChanged.class,
                 ClusterEvent.SeenChanged.class);
+        cluster.system().eventStream().subscribe(self, Loss.class);
         getTimers().startTimerWithFixedDelay(Signal.HANDSHAKE, Signal.HANDSHAKE, USUAL_HANDSHAKE_INTERVAL);
         wake();
     }
@@ -127,39 +118,38 @@ public final class ClusterPacer extends AbstractActorWithTimers {
     @Override
     public Receive createReceive() {
         return receiveBuilder()
-                .matchEquals(Signal.GOSSIP, signal -> tickDaemon())
-                .matchEquals(Signal.HEARTBEAT, signal -> tickHeartbeats())
-                .matchEquals(
-                        Signal.EXTRA_GOSSIP, signal -> tell(daemon, InternalClusterAction.GossipSpeedupTick$.MODULE$))
+                .matchEquals(Signal.TICK, signal -> tick())
                 .matchEquals(
                         Signal.HANDSHAKE,
                         signal -> Artery.of(cluster.system()).ifPresent(this::repeatHandshakesWithOutsiders))
                 .match(ActorIdentity.class, handled -> isDaemonBusy = false)
                 .match(ClusterHeartbeatSender.HeartbeatRsp.class, response -> onExtraHeartbeat(response.from()))
                 .matchEquals(Signal.WAKE, signal -> wake())
+                .match(Loss.class, loss -> star.onMessagesLost(loss.peer()))
                 .matchAny(this::onClusterEvent)
                 .build();
     }
 
     private void onClusterEvent(Object event) {
-        ClusterInternals.seenBy(event).ifPresentOrElse(star::onSeenChanged, star::onNewVersion);
-        sendGossipTo(star.takeNextRecipients(starMembers));
+        if (event instanceof ClusterEvent.MemberEvent) {
+            star.onNewVersion();
+        }
+        ClusterInternals.unreachable(event, (observer, subject) -> Map.entry(observer.address(), subject.address()))
+                .ifPresent(star::onReachability);
+        ClusterInternals.seenBy(event).map(star::onSeenChanged).ifPresent(this::sendGossipTo);
         wake();
     }
 
     private void wake() {
-        restNanos = System.nanoTime() + ClusterPace.SLOWDOWN * heartbeatInterval.toNanos();
-        if (!getTimers().isTimerActive(Signal.GOSSIP)) {
-            getTimers().startTimerWithFixedDelay(Signal.HEARTBEAT, Signal.HEARTBEAT, Duration.ZERO, heartbeatInterval);
-            getTimers().startTimerWithFixedDelay(Signal.GOSSIP, Signal.GOSSIP, Duration.ZERO, gossipInterval);
+        restNanos = System.nanoTime() + quietPeriodNanos;
+        if (!getTimers().isTimerActive(Signal.TICK)) {
+            getTimers().startTimerWithFixedDelay(Signal.TICK, Signal.TICK, Duration.ZERO, tickInterval);
         }
     }
 
-    private void tickDaemon() {
+    private void tick() {
         if (cluster.isTerminated() || (System.nanoTime() - restNanos >= 0 && isSettled())) {
-            getTimers().cancel(Signal.GOSSIP);
-            getTimers().cancel(Signal.HEARTBEAT);
-            starMembers = List.of();
+            getTimers().cancel(Signal.TICK);
             return;
         }
         if (isDaemonBusy) {
@@ -170,91 +160,83 @@ public final class ClusterPacer extends AbstractActorWithTimers {
         state.getMembers()
                 .forEach(member -> conditions.put(member.uniqueAddress(), conditionOf(member.uniqueAddress())));
         if (state.allDataCenters().size() == 1) {
-            extraMonitors
-                    .update(conditions, member -> cluster.failureDetector().isMonitoring(member.address()))
-                    .forEach(member -> cluster.failureDetector().heartbeat(member.address()));
+            monitor(state, conditions);
+            gossip(state, conditions);
+        } else { // Each data center has its own leader, so there is no star.
+            tell(daemon, InternalClusterAction.GossipTick$.MODULE$);
         }
         tell(daemon, InternalClusterAction.ReapUnreachableTick$.MODULE$);
         tell(daemon, InternalClusterAction.LeaderActionsTick$.MODULE$);
-        starMembers = List.of();
-        if (isLarge(state)) {
-            gossipThroughLeader(state, conditions);
-        } else {
-            gossipAtRandom();
-        }
         isDaemonBusy = true;
-        daemon.tell(new Identify(Signal.GOSSIP), getSelf());
+        daemon.tell(new Identify(Signal.TICK), getSelf());
     }
 
-    /** A leader that may have failed is replaced by the next member in address order, as Pekko will do later. */
-    private void gossipThroughLeader(
-            ClusterEvent.CurrentClusterState state, Map<UniqueAddress, PeerCondition> conditions) {
-        Address leader = CollectionConverters.asJava(state.members()).stream()
+    private void gossip(ClusterEvent.CurrentClusterState state, Map<UniqueAddress, PeerCondition> conditions) {
+        Map<Address, PeerCondition> candidates = new LinkedHashMap<>();
+        CollectionConverters.asJava(state.members()).stream()
                 .filter(member -> member.status().equals(MemberStatus.up())
                         || member.address().equals(state.getLeader()))
-                .filter(member -> conditions.get(member.uniqueAddress()) == PeerCondition.HEALTHY)
-                .map(Member::address)
-                .min(Comparator.comparing(address -> !address.equals(state.getLeader())))
-                .orElse(cluster.selfAddress());
-        List<Address> others = conditions.keySet().stream()
-                .filter(member ->
-                        conditions.get(member) != PeerCondition.FAILED && !member.equals(cluster.selfUniqueAddress()))
-                .map(UniqueAddress::address)
-                .toList();
-        starMembers = leader.equals(cluster.selfAddress()) ? others : List.of();
-        sendGossipTo(star.tick(leader, others));
+                .sorted(Comparator.comparing(member -> !member.address().equals(state.getLeader())))
+                .forEach(member -> candidates.put(member.address(), conditions.get(member.uniqueAddress())));
+        List<Address> staying = new ArrayList<>();
+        List<Address> departing = new ArrayList<>();
+        for (Member member : state.getMembers()) {
+            if (conditions.get(member.uniqueAddress()) != PeerCondition.FAILED
+                    && !member.uniqueAddress().equals(cluster.selfUniqueAddress())) {
+                boolean isDeparting = member.status().equals(MemberStatus.exiting())
+                        || member.status().equals(MemberStatus.down());
+                (isDeparting ? departing : staying).add(member.address());
+            }
+        }
+        sendGossipTo(star.tick(star.chooseCenter(candidates, conditions.size()), staying, departing));
     }
 
     private void sendGossipTo(List<Address> members) {
-        members.forEach(member -> tell(daemon, new InternalClusterAction.SendGossipTo(member)));
-    }
-
-    private void gossipAtRandom() {
-        tell(daemon, InternalClusterAction.GossipTick$.MODULE$);
-        // Pekko adds rounds while a member is down or few have seen a change, but delays them by its slow interval.
-        getTimers().startSingleTimer(Signal.EXTRA_GOSSIP, Signal.EXTRA_GOSSIP, gossipInterval.dividedBy(3));
-    }
-
-    private void tickHeartbeats() {
-        ClusterEvent.CurrentClusterState state = cluster.state();
-        boolean isNeeded = swim.takeOverdueHeartbeat().getAsBoolean() || !isLarge(state);
-        if (isNeeded && state.members().size() > 1) { // The sender exists only while this node is a member.
-            tell(heartbeatSender, ClusterHeartbeatSender.HeartbeatTick$.MODULE$);
-        }
-        for (UniqueAddress member : extraMonitors.monitored()) {
-            if (conditionOf(member) != PeerCondition.FAILED) {
-                getContext()
-                        .actorSelection(member.address() + HEARTBEAT_RECEIVER)
-                        .tell(
-                                new ClusterHeartbeatSender.Heartbeat(cluster.selfAddress(), 0, System.nanoTime()),
-                                getSelf());
-            }
+        for (Address member : members) {
+            tell(daemon, new InternalClusterAction.SendGossipTo(member));
+            restNanos = System.nanoTime() + quietPeriodNanos; // More members may be waiting for the complete set.
         }
     }
 
-    /** If the member has become a neighbor in the ring, its next heartbeat creates the detector again. */
+    private void monitor(ClusterEvent.CurrentClusterState state, Map<UniqueAddress, PeerCondition> conditions) {
+        extraMonitors
+                .update(conditions, this::hasDetector)
+                .forEach(member -> cluster.failureDetector().heartbeat(member.address()));
+        List<UniqueAddress> unreachable = state.getUnreachable().stream()
+                .map(Member::uniqueAddress)
+                .filter(this::hasDetector)
+                .toList();
+        for (UniqueAddress member : extraMonitors.takeHeartbeatRecipients(System.nanoTime(), conditions, unreachable)) {
+            getContext()
+                    .actorSelection(member.address() + HEARTBEAT_RECEIVER)
+                    .tell(new ClusterHeartbeatSender.Heartbeat(cluster.selfAddress(), 0, System.nanoTime()), getSelf());
+        }
+    }
+
+    /** If an extra member has become a neighbor in the ring, its next heartbeat creates the detector again. */
     private void onExtraHeartbeat(UniqueAddress member) {
-        if (!extraMonitors.contains(member)) {
-            return;
-        }
-        if (conditionOf(member) == PeerCondition.HEALTHY) {
+        if (extraMonitors.contains(member) && conditionOf(member) == PeerCondition.HEALTHY) {
             extraMonitors.remove(member);
             cluster.failureDetector().remove(member.address());
-        } else {
+        } else if (hasDetector(member) && isMember(member)) {
             cluster.failureDetector().heartbeat(member.address());
         }
+    }
+
+    private boolean hasDetector(UniqueAddress member) {
+        return cluster.failureDetector().isMonitoring(member.address());
+    }
+
+    /** Detectors are keyed by address, but a new process at that address answers too. */
+    private boolean isMember(UniqueAddress node) {
+        return CollectionConverters.asJava(cluster.state().members()).stream()
+                .anyMatch(member -> member.uniqueAddress().equals(node));
     }
 
     private PeerCondition conditionOf(UniqueAddress member) {
         return member.equals(cluster.selfUniqueAddress())
                 ? PeerCondition.HEALTHY
                 : swim.conditionOf().apply(member);
-    }
-
-    /** Each data center has its own leader, so a cluster of several is paced like a small one. */
-    private static boolean isLarge(ClusterEvent.CurrentClusterState state) {
-        return state.members().size() > MAX_SMALL_CLUSTER
-                && state.allDataCenters().size() == 1;
     }
 
     /**

@@ -1,6 +1,8 @@
 package dev.muster.membership.pekko;
 
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -17,7 +19,9 @@ import java.util.function.Predicate;
  *   <li>Each node monitors a few members that it reaches only through helpers, to find a broken link outside the ring.
  * </ul>
  *
- * <p>A member stays monitored until it answers a heartbeat and is healthy, or is removed. Not thread safe.
+ * <p>A member stays monitored until it answers a heartbeat and is healthy, or is removed. It gets heartbeats at the slow
+ * rate of the ring. Only a heartbeat makes a member reachable again for Pekko, so one is also sent as soon as SWIM's
+ * verdict on an unreachable member changes. A late answer causes none. Not thread safe.
  *
  * @param <A> the identity of a member
  */
@@ -25,11 +29,16 @@ final class ExtraMonitors<A> {
     /** A slow node finds many links down, and must not answer that with as many heartbeats. */
     static final int MAX_LINKS = 6;
 
+    private record Heartbeat(long sentNanos, PeerCondition condition) {}
+
     private final A self;
+    private final long heartbeatIntervalNanos;
+    private final Map<A, Heartbeat> lastHeartbeats = new HashMap<>();
     private final Set<A> monitored = new LinkedHashSet<>();
 
-    ExtraMonitors(A self) {
+    ExtraMonitors(A self, long heartbeatIntervalNanos) {
         this.self = self;
+        this.heartbeatIntervalNanos = heartbeatIntervalNanos;
     }
 
     /**
@@ -55,6 +64,28 @@ final class ExtraMonitors<A> {
             }
         });
         return added;
+    }
+
+    /**
+     * Returns the members that get a heartbeat now, in addition to those of the ring.
+     *
+     * @param unreachable the members that Pekko lists as unreachable, and for which this node has a detector
+     */
+    List<A> takeHeartbeatRecipients(long nowNanos, Map<A, PeerCondition> members, Collection<A> unreachable) {
+        List<A> recipients = new ArrayList<>();
+        lastHeartbeats.keySet().retainAll(members.keySet());
+        members.forEach((member, condition) -> {
+            Heartbeat last = lastHeartbeats.get(member);
+            if (condition == PeerCondition.FAILED || !(contains(member) || unreachable.contains(member))) {
+                lastHeartbeats.remove(member);
+            } else if (last == null
+                    || last.condition() != condition
+                    || (contains(member) && nowNanos - last.sentNanos() >= heartbeatIntervalNanos)) {
+                lastHeartbeats.put(member, new Heartbeat(nowNanos, condition));
+                recipients.add(member);
+            }
+        });
+        return recipients;
     }
 
     List<A> monitored() {

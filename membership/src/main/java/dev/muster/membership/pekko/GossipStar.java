@@ -1,27 +1,31 @@
 package dev.muster.membership.pekko;
 
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
- * Chooses the recipients of Pekko's gossip in a large cluster, so that a change travels through the leader.
+ * Chooses the recipients of Pekko's gossip, so that a change or an answer causes a message, and waiting does not.
  *
- * <p>Pekko's random gossip needs a logarithmic number of rounds to spread a change, and as many again until the leader
- * learns that all have seen it. Here the member that made the change sends it to the leader. The leader sends it to
- * each member, whose reply shows that it has seen it, and finally sends the complete set of those who have. A version
- * therefore costs a member three messages, and changes between two ticks share them.
+ * <p>Pekko's random gossip costs messages for as long as a change takes to spread. Here the member that made the change
+ * sends it to the center of a star, which is the leader. The center sends it to each member, whose reply shows that it
+ * has seen it, and finally sends the complete set of those who have. A version therefore costs a member three messages.
+ * In a small cluster, every member is a center, so that a change takes one hop and passes any broken link.
  *
- * <p>Each recipient reacts to a change with work of its own, so the leader has only a few unanswered messages at a time.
- * A slow cluster thus learns of a change slowly, instead of all at once. Nothing is repeated, because Pekko's own gossip
- * continues at its slow rate and repairs a loss. Not thread safe.
+ * <p>Each recipient reacts to a change with work of its own, so a center has only a few unanswered messages at a time.
+ * A slow cluster thus learns of a change slowly, instead of all at once. A version is repeated at once if the
+ * connection has lost messages. Pekko also drops gossip that has waited for two seconds, which leaves no evidence, so an
+ * unanswered version is repeated at intervals that double. Not thread safe.
  *
  * @param <A> the address of a member
  */
 final class GossipStar<A> {
+    static final int MAX_SMALL_CLUSTER = 8;
     static final int MAX_UNANSWERED = 6;
 
     /** After this many ticks, a silent member no longer holds up the others. */
@@ -30,60 +34,134 @@ final class GossipStar<A> {
     /** The complete set gets no answer, so it is spread over this many ticks. */
     static final int TICKS_FOR_COMPLETE_SET = 10;
 
+    private static final int MIN_TICKS_BEFORE_REPEAT = 10;
+    private static final int MAX_TICKS_BEFORE_REPEAT = 80;
+
+    /** The latest copy of the current version that was sent to a member. */
+    private record Copy(long sentTick, int ticksBeforeRepeat) {}
+
     private final A self;
-    private final Set<A> sent = new HashSet<>();
+    private final Map<A, Copy> copies = new HashMap<>();
     private final Set<A> sentCompleteSet = new HashSet<>();
 
     /** The ticks that each member has left to answer. One that answers an older version gets the new one from Pekko. */
     private final Map<A, Integer> unanswered = new HashMap<>();
 
     private Set<A> seenBy = Set.of();
+    private Set<Map.Entry<A, A>> accusations = Set.of();
+
+    /** The members to which this node sends a version, as of the last tick. */
+    private List<A> recipients = List.of();
+
+    private Set<A> departing = Set.of();
+    private long tick;
 
     GossipStar(A self) {
         this.self = self;
     }
 
-    /** Records that the members or their reachability have changed. */
+    /**
+     * Returns the center for this node. A merely suspected leader keeps that role, because a second center would double
+     * the messages of a slow cluster.
+     *
+     * @param candidates the leader, followed by the members that would succeed it
+     */
+    A chooseCenter(Map<A, PeerCondition> candidates, int clusterSize) {
+        return clusterSize <= MAX_SMALL_CLUSTER
+                ? self
+                : candidates.keySet().stream()
+                        .filter(member -> candidates.get(member) != PeerCondition.FAILED
+                                && candidates.get(member) != PeerCondition.LINK_DOWN)
+                        .findFirst()
+                        .orElse(self);
+    }
+
+    /**
+     * Records each observer with a member that it cannot reach. Pekko reports them after every gossip that it receives,
+     * also if nothing has changed.
+     */
+    void onReachability(Collection<Map.Entry<A, A>> current) {
+        Set<Map.Entry<A, A>> previous = accusations;
+        accusations = Set.copyOf(current);
+        if (!accusations.equals(previous)) {
+            onNewVersion();
+        }
+    }
+
+    /** Lets the next tick repeat what the member was sent. */
+    void onMessagesLost(A member) {
+        copies.remove(member);
+        unanswered.remove(member);
+        sentCompleteSet.remove(member);
+    }
+
+    /** Records that the members have changed. */
     void onNewVersion() {
-        sent.clear();
+        copies.clear();
         sentCompleteSet.clear();
     }
 
-    /** The set only grows within one version, so a smaller one shows a new version, such as a merge. */
-    void onSeenChanged(Set<A> current) {
-        if (!current.containsAll(seenBy)) {
+    /** Records who has seen the current version, and returns the members that get it now that others have answered. */
+    List<A> onSeenChanged(Set<A> current) {
+        if (!current.containsAll(seenBy)) { // The set only grows within one version, so this is a new one.
             onNewVersion();
         }
         seenBy = current;
         unanswered.keySet().removeAll(current);
+        return takeNextRecipients();
     }
 
-    /** Advances by one tick, and returns the members that get the current gossip now, out of those that can answer. */
-    List<A> tick(A leader, Collection<A> others) {
+    /**
+     * Advances by one tick, and returns the members that get the current gossip now.
+     *
+     * @param staying the other members that can answer
+     * @param departing the members that are exiting or down. They do not answer, but wait for the complete set.
+     */
+    List<A> tick(A center, Collection<A> staying, Collection<A> departing) {
+        tick++;
+        this.departing = Set.copyOf(departing);
+        recipients = center.equals(self)
+                ? Stream.concat(departing.stream(), staying.stream()).toList()
+                : List.of(center);
         unanswered.replaceAll((member, ticks) -> ticks - 1);
         unanswered.values().removeIf(ticks -> ticks == 0);
-        if (!leader.equals(self)) {
-            return !seenBy.contains(leader) && sent.add(leader) ? List.of(leader) : List.of();
+        unanswered.keySet().retainAll(new HashSet<>(recipients));
+        if (!center.equals(self) || !seenBy.containsAll(staying)) {
+            return takeNextRecipients();
         }
-        if (!seenBy.containsAll(others)) {
-            return takeNextRecipients(others);
-        }
-        List<A> recipients = others.stream()
+        List<A> next = recipients.stream()
                 .filter(member -> !sentCompleteSet.contains(member))
-                .limit(Math.max(MAX_UNANSWERED, others.size() / TICKS_FOR_COMPLETE_SET + 1))
+                .limit(Math.max(MAX_UNANSWERED, recipients.size() / TICKS_FOR_COMPLETE_SET + 1))
                 .toList();
-        sentCompleteSet.addAll(recipients);
-        return recipients;
+        sentCompleteSet.addAll(next);
+        return next;
     }
 
-    /** Returns the members to which the leader can send the current gossip, now that others have answered. */
-    List<A> takeNextRecipients(Collection<A> others) {
-        List<A> recipients = others.stream()
-                .filter(member -> !seenBy.contains(member) && !sent.contains(member) && !unanswered.containsKey(member))
-                .limit(MAX_UNANSWERED - unanswered.size())
+    /** First copies go before repeats, so that a few silent members cannot keep a version from the others. */
+    private List<A> takeNextRecipients() {
+        List<A> due = Stream.concat(
+                        recipients.stream().filter(member -> !copies.containsKey(member)),
+                        recipients.stream().filter(this::isRepeatDue))
+                .filter(member -> !seenBy.contains(member) && !unanswered.containsKey(member))
                 .toList();
-        sent.addAll(recipients);
-        recipients.forEach(member -> unanswered.put(member, TICKS_TO_ANSWER));
-        return recipients;
+        List<A> next = new ArrayList<>();
+        for (A member : due) {
+            if (!departing.contains(member)) {
+                if (unanswered.size() >= MAX_UNANSWERED) {
+                    continue;
+                }
+                unanswered.put(member, TICKS_TO_ANSWER);
+            }
+            Copy previous = copies.get(member);
+            int ticks = previous == null ? MIN_TICKS_BEFORE_REPEAT : 2 * previous.ticksBeforeRepeat();
+            copies.put(member, new Copy(tick, Math.min(ticks, MAX_TICKS_BEFORE_REPEAT)));
+            next.add(member);
+        }
+        return next;
+    }
+
+    private boolean isRepeatDue(A member) {
+        Copy copy = copies.get(member);
+        return copy != null && tick - copy.sentTick() >= copy.ticksBeforeRepeat();
     }
 }

@@ -201,9 +201,7 @@ public final class SwimExtension implements Extension {
         ClusterPacer.startIfNeeded(
                 cluster,
                 new ClusterPacer.SwimSignals(
-                        node -> view.conditionOf(MembershipView.toNodeId(node)),
-                        view::takeOverdueHeartbeat,
-                        view::setChangeListener));
+                        node -> view.conditionOf(MembershipView.toNodeId(node)), view::setChangeListener));
         ConnectionMonitor connections = ConnectionMonitor.of(system);
         connections.start(config.getDuration(
                 "muster.downing." + SwimConfig.readProfileName(config, "muster.downing") + ".lease"));

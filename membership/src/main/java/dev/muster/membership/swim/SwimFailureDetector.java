@@ -173,7 +173,7 @@ public class SwimFailureDetector implements FailureDetector, FailureDetectorWith
                 : gracePeriodNanos(peerState.get(), linkFailedAfter.toNanos());
         long nowNanos = clockNanos.getAsLong();
         if (heartbeats.isOverdue(nowNanos)) {
-            access.ifPresent(found -> found.view().onHeartbeatOverdue());
+            access.ifPresent(found -> found.view().notifyChange());
         }
         return !checkLinkFailed(nowNanos, gracePeriodNanos) && isReachable;
     }

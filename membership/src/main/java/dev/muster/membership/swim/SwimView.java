@@ -13,7 +13,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
@@ -31,7 +30,6 @@ public final class SwimView {
     record PeerState(MemberState memberState, Link link) {}
 
     private final ConcurrentMap<ContactPoint, PeerState> peerStates = new ConcurrentHashMap<>();
-    private final AtomicBoolean hasOverdueHeartbeat = new AtomicBoolean();
     private final Set<NodeId> downedNodes = ConcurrentHashMap.newKeySet();
     final ProbeLog probeLog = new ProbeLog();
     volatile double suspicionThreshold;
@@ -73,16 +71,6 @@ public final class SwimView {
             return PeerCondition.FAILED;
         }
         return member.status() == Status.ALIVE ? PeerCondition.LINK_DOWN : PeerCondition.UNCERTAIN;
-    }
-
-    void onHeartbeatOverdue() {
-        hasOverdueHeartbeat.set(true);
-        notifyChange();
-    }
-
-    /** Returns whether one of Pekko's heartbeats has been overdue since the previous call. */
-    boolean takeOverdueHeartbeat() {
-        return hasOverdueHeartbeat.getAndSet(false);
     }
 
     /** Sets the listener for anything that may change a peer's reachability. Any thread may call it. */

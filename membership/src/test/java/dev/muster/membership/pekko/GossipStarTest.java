@@ -5,9 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class GossipStarTest {
     private static final int LEADER = 0;
@@ -17,36 +21,51 @@ class GossipStarTest {
     private final GossipStar<Integer> member = new GossipStar<>(1);
 
     @Test
-    void the_leader_sends_a_version_once_to_each_member_however_slow_the_replies_are() {
+    void the_leader_sends_a_version_to_each_member_before_it_repeats_any_however_slow_the_replies_are() {
         leader.onSeenChanged(Set.of(LEADER));
 
-        assertThat(recipientsOfManyTicks(leader)).isEqualTo(OTHERS);
+        assertThat(recipientsOfManyTicks(leader).subList(0, OTHERS.size())).isEqualTo(OTHERS);
+    }
+
+    @Test
+    void an_unanswered_version_is_repeated_at_intervals_that_double() {
+        assertThat(IntStream.range(0, 300).filter(tick -> !tick(member).isEmpty()))
+                .containsExactly(0, 10, 30, 70, 150, 230);
+    }
+
+    @Test
+    void a_version_is_repeated_at_the_next_tick_after_a_loss() {
+        tick(member);
+
+        member.onMessagesLost(LEADER);
+
+        assertThat(tick(member)).containsExactly(LEADER);
     }
 
     @Test
     void the_leader_waits_for_answers_before_it_sends_to_more_members() {
-        List<Integer> first = leader.tick(LEADER, OTHERS);
+        List<Integer> first = tick(leader);
 
         assertThat(first).hasSize(GossipStar.MAX_UNANSWERED);
-        assertThat(leader.tick(LEADER, OTHERS)).isEmpty();
+        assertThat(tick(leader)).isEmpty();
     }
 
     @Test
     void each_answer_lets_the_leader_send_to_one_more_member_without_a_tick() {
-        List<Integer> first = leader.tick(LEADER, OTHERS);
+        List<Integer> first = tick(leader);
 
-        leader.onSeenChanged(Set.of(LEADER, first.get(0), first.get(1)));
+        List<Integer> next = leader.onSeenChanged(Set.of(LEADER, first.get(0), first.get(1)));
 
-        assertThat(leader.takeNextRecipients(OTHERS)).hasSize(2).doesNotContainAnyElementsOf(first);
+        assertThat(next).hasSize(2).doesNotContainAnyElementsOf(first);
     }
 
     @Test
     void a_new_version_does_not_add_to_the_unanswered_messages() {
-        leader.tick(LEADER, OTHERS);
+        tick(leader);
 
         leader.onNewVersion();
 
-        assertThat(leader.takeNextRecipients(OTHERS)).isEmpty();
+        assertThat(leader.onSeenChanged(Set.of(LEADER))).isEmpty();
     }
 
     @Test
@@ -59,20 +78,51 @@ class GossipStarTest {
     }
 
     @Test
-    void a_merge_is_sent_again() {
-        leader.onSeenChanged(Set.of(LEADER, 1));
-        recipientsOfManyTicks(leader);
-
-        leader.onSeenChanged(Set.of(LEADER));
-
-        assertThat(recipientsOfManyTicks(leader)).isEqualTo(OTHERS);
+    void departing_members_hold_up_no_other_member() {
+        assertThat(leader.tick(LEADER, OTHERS.subList(9, 35), OTHERS.subList(0, 9)))
+                .hasSize(9 + GossipStar.MAX_UNANSWERED);
     }
 
     @Test
-    void a_member_sends_its_own_change_once_to_the_leader() {
+    void a_departing_member_gets_the_complete_set_first_although_it_does_not_answer() {
+        leader.tick(LEADER, List.of(1), List.of(2));
+
+        leader.onSeenChanged(Set.of(LEADER, 1));
+
+        assertThat(leader.tick(LEADER, List.of(1), List.of(2))).containsExactly(2, 1);
+    }
+
+    @Test
+    void a_report_of_reachability_is_a_new_version_only_if_it_differs() {
+        leader.onSeenChanged(new HashSet<>(OTHERS));
+        leader.onReachability(List.of(Map.entry(1, 2)));
+        recipientsOfManyTicks(leader);
+
+        leader.onReachability(List.of(Map.entry(1, 2)));
+        assertThat(tick(leader)).isEmpty();
+
+        leader.onReachability(List.of());
+        assertThat(tick(leader)).isNotEmpty();
+    }
+
+    @Test
+    void a_merge_is_sent_again() {
+        leader.onSeenChanged(new HashSet<>(OTHERS));
+        recipientsOfManyTicks(leader);
+
+        List<Integer> recipients = new ArrayList<>(leader.onSeenChanged(Set.of(LEADER)));
+        recipients.addAll(recipientsOfManyTicks(leader));
+
+        assertThat(recipients.subList(0, OTHERS.size())).isEqualTo(OTHERS);
+    }
+
+    @Test
+    void a_member_sends_its_own_change_once_to_a_leader_that_answers() {
         member.onSeenChanged(Set.of(1));
 
-        assertThat(recipientsOfManyTicks(member)).containsExactly(LEADER);
+        assertThat(tick(member)).containsExactly(LEADER);
+        assertThat(member.onSeenChanged(Set.of(LEADER, 1))).isEmpty();
+        assertThat(recipientsOfManyTicks(member)).isEmpty();
     }
 
     @Test
@@ -82,10 +132,23 @@ class GossipStarTest {
         assertThat(recipientsOfManyTicks(member)).isEmpty();
     }
 
+    @ParameterizedTest
+    @CsvSource({"9, HEALTHY, 0", "9, UNCERTAIN, 0", "9, LINK_DOWN, 2", "9, FAILED, 2", "8, HEALTHY, 1"})
+    void the_center_is_the_leader_unless_it_cannot_be_reached_or_the_cluster_is_small(
+            int size, PeerCondition ofLeader, int center) {
+        Map<Integer, PeerCondition> candidates = new TreeMap<>(Map.of(LEADER, ofLeader, 2, PeerCondition.HEALTHY));
+
+        assertThat(member.chooseCenter(candidates, size)).isEqualTo(center);
+    }
+
+    private static List<Integer> tick(GossipStar<Integer> node) {
+        return node.tick(LEADER, OTHERS, List.of());
+    }
+
     private static List<Integer> recipientsOfManyTicks(GossipStar<Integer> node) {
         List<Integer> recipients = new ArrayList<>();
         for (int tick = 0; tick < 1000; tick++) {
-            recipients.addAll(node.tick(LEADER, OTHERS));
+            recipients.addAll(tick(node));
         }
         return recipients;
     }

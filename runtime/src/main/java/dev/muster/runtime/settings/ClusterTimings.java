@@ -7,8 +7,8 @@ import java.time.Duration;
  * The timings of Pekko's membership protocol. A node takes them from its {@link Profile}, and the corresponding
  * {@code pekko.cluster} settings in {@code application.conf} override them.
  *
- * <p>These timings control how quickly membership changes spread. Unless one is overridden, gossip and heartbeats
- * run at a quarter of their rate while membership is settled. Failure detection is configured under
+ * <p>These timings control how quickly membership changes spread. Unless one is overridden, gossip follows
+ * changes instead of a timer, and heartbeats run at a quarter of their rate. Failure detection is configured under
  * {@code muster.swim}, and downing under {@code muster.downing}.
  *
  * @param gossipInterval how often members exchange their membership state, and how often the leader acts on it

@@ -56,7 +56,7 @@ class NodeConfigTest {
         assertThat(config.getDuration("pekko.cluster.failure-detector.acceptable-heartbeat-pause"))
                 .isEqualTo(Duration.ofSeconds(10));
         assertThat(config.getDuration("pekko.cluster.gossip-interval"))
-                .isEqualTo(Duration.ofMillis(500).multipliedBy(ClusterPace.SLOWDOWN));
+                .isEqualTo(Duration.ofMillis(500).multipliedBy(ClusterPace.GOSSIP_SLOWDOWN));
     }
 
     @Test

@@ -24,14 +24,12 @@ import java.util.function.LongSupplier;
  * heartbeat.
  */
 public final class HeartbeatMonitor {
-    private final Duration interval;
     private final Duration slowInterval;
     private final Duration linkFailedAfter;
     private final Config config;
     private final LongSupplier clockNanos;
     private final SwimView view = new SwimView();
     private final SortedMap<NodeId, SwimFailureDetector> detectors = new TreeMap<>();
-    private long lastChangeNanos;
 
     /** Creates a monitor without any members, with the settings of the {@code lan} profile. */
     public HeartbeatMonitor(LongSupplier clockNanos) {
@@ -39,7 +37,6 @@ public final class HeartbeatMonitor {
     }
 
     HeartbeatMonitor(LongSupplier clockNanos, Duration interval, Duration acceptablePause, Duration linkFailedAfter) {
-        this.interval = interval;
         this.slowInterval = interval.multipliedBy(ClusterPace.SLOWDOWN);
         this.linkFailedAfter = linkFailedAfter;
         this.config = ConfigFactory.parseMap(Map.of(
@@ -50,14 +47,11 @@ public final class HeartbeatMonitor {
                 "acceptable-heartbeat-pause",
                 acceptablePause));
         this.clockNanos = clockNanos;
-        view.setChangeListener(() -> lastChangeNanos = clockNanos.getAsLong());
     }
 
-    /** Returns the time between two heartbeats, which is longer while nothing changes, as on a real node. */
+    /** Returns the time between two heartbeats of Pekko's ring. */
     public Duration heartbeatInterval() {
-        boolean isSettled = clockNanos.getAsLong() - lastChangeNanos >= slowInterval.toNanos()
-                && detectors.keySet().stream().allMatch(view::isHealthy);
-        return isSettled ? slowInterval : interval;
+        return slowInterval;
     }
 
     /**
