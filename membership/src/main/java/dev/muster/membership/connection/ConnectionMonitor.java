@@ -192,7 +192,7 @@ public final class ConnectionMonitor implements Extension {
                 }
             }
         }
-        gate.tick();
+        gate.tick(peers.size());
     }
 
     /** While an attempt to connect is held, a request or a replacement could achieve nothing. */
@@ -210,10 +210,10 @@ public final class ConnectionMonitor implements Extension {
         if (peer.sendsStamps && control != null && !control.equals(peer.lastControlConnection)) {
             peer.lastControlConnection = control;
             peer.control.progress.onConnecting(peer.control.sent.get());
+            peer.pace.onConnecting();
         }
-        if (!isChecked(peer)) {
-            peer.wasHeard.set(false); // The peer's next message must reach the gate.
-        } else if (!budget.skipsTick()) {
+        peer.wasHeard.set(false); // The peer's next message must reach the gate.
+        if (isChecked(peer) && !budget.skipsTick()) {
             checkBoth(peer, link);
         }
     }
@@ -222,7 +222,7 @@ public final class ConnectionMonitor implements Extension {
         boolean hasAnswered = peer.hasAnswered.getAndSet(false);
         Action control = check(peer, peer.control, link, hasAnswered);
         Action messages = check(peer, peer.messages, link, hasAnswered);
-        RequestPace.Requests requests = peer.pace.tick(control, messages, peer.wasHeard.getAndSet(false), budget);
+        RequestPace.Requests requests = peer.pace.tick(control, messages, hasAnswered, budget);
         if (requests.isOnControl()) {
             send(peer, peer.control, REQUEST);
         }

@@ -8,16 +8,17 @@ import java.time.Duration;
  * more of the messages that were sent on it.
  *
  * <p>Acknowledgments ride on the peer's own messages, so a healthy connection in use costs nothing. If they stop, the
- * sender requests one on every tick, and replaces the connection when enough requests have brought no progress. Time is
+ * sender wants one on every tick, and replaces the connection when enough of these ticks have brought no progress. Time is
  * counted in ticks, so that a pause of this node is not held against the connection.
  *
- * <p>The control connection is replaced whatever the reason, because its messages are all repeated. The message
+ * <p>The control connection is replaced whatever the reason, because its messages are all repeated. If the peer is silent
+ * on both connections, it may only be late, so the wait grows with the round trips that this node has measured. The message
  * connection also carries those of the application's own actors, which would be lost. Its requests therefore count only
  * while both nodes are ready to use it: it survives a pause or a slow serializer, and after an outage it is replaced
  * second.
  *
  * <p>Requests and replacements are subject to the node's {@link CheckBudget}. A connection is never replaced before its
- * first request has had its turn. The later requests may be left out, because a working connection delivers the first.
+ * first request has had its turn. {@link RequestPace} leaves out the later requests while the peer does not answer.
  *
  * <p>Not thread safe.
  */
@@ -116,6 +117,9 @@ public final class ConnectionProgress {
 
     private Action decide(int sent, int latestAcknowledged, int maxBytes, CheckBudget budget) {
         if (latestAcknowledged != acknowledged) {
+            if (isControl && requests > 0 && !isConnecting && ticksUntilCalm == 0) {
+                budget.recordRoundTrip(requests);
+            }
             acknowledged = latestAcknowledged;
             restartWait(acknowledged - settled > 0 ? acknowledged : settled);
         }
@@ -160,6 +164,7 @@ public final class ConnectionProgress {
     private Action repeatOrReplace(int sent, CheckBudget budget) {
         long limit = usualRequests
                 + (isConnecting || ticksUntilCalm > 0 ? PATIENT_REQUESTS : 0)
+                + (wereNodesReady ? 0 : budget.patienceTicks())
                 + largestBytes / MIN_BYTES_PER_TICK;
         boolean doesTickCount = isControl || wereNodesReady;
         if (doesTickCount && requests >= limit && budget.tryReplace()) {

@@ -20,7 +20,7 @@ final class PeerConnections {
     /** Whether any message of the peer has arrived since the monitor's last tick. */
     final AtomicBoolean wasHeard = new AtomicBoolean();
     /** Confined to the monitor's tick. */
-    final RequestPace pace;
+    final RequestPace pace = new RequestPace();
     /** The control connection at the monitor's last tick. Confined to that tick. */
     @Nullable
     Object lastControlConnection;
@@ -64,7 +64,6 @@ final class PeerConnections {
     PeerConnections(UniqueAddress peer, Duration lease) {
         this.control = new Connection(true, lease);
         this.messages = new Connection(false, lease);
-        this.pace = new RequestPace(lease);
         this.peer = peer;
     }
 

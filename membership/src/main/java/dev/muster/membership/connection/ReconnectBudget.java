@@ -19,6 +19,10 @@ import java.util.Queue;
  * has priority during its first lease period, in which a new connection can still save a lease. Afterward it gets at
  * most one attempt per second.
  *
+ * <p>In a large cluster, no lease depends on a few peers, and every member would repeat the same attempts. The pause
+ * between the attempts to a peer then doubles. A peer that is alive but cut off finds most of its own peers silent, so it
+ * keeps the full rate.
+ *
  * <p>The attempts of a peer that is heard again start at once. Each such peer also earns the node two attempts to other
  * peers, so that after a network outage, the number of restored connections grows exponentially.
  *
@@ -33,6 +37,8 @@ public final class ReconnectBudget<P, A> {
     private static final int ATTEMPTS_PER_TICK = 1;
     private static final int ATTEMPTS_PER_RETURNED_PEER = 2;
     private static final int TICKS_PER_ATTEMPT_AFTER_LEASE = 4;
+    private static final int MIN_PEERS_FOR_BACKOFF = 8;
+    private static final int MAX_BACKOFF_TICKS = 16;
     /** A peer has at most three streams, so any further attempt replaces one whose stream has stopped. */
     private static final int MAX_HELD_ATTEMPTS = 3;
     /** A peer without an attempt for this long is forgotten. That is longer than Artery's connection timeout. */
@@ -41,6 +47,7 @@ public final class ReconnectBudget<P, A> {
     private final long ticksPerLease;
     private final Map<P, SilentPeer> silentPeers = new LinkedHashMap<>();
     private long tick;
+    private boolean areFewPeersSilent;
     private int allowance = ATTEMPTS_PER_TICK;
 
     /** A peer that has not been heard since an attempt to connect to it. */
@@ -49,17 +56,22 @@ public final class ReconnectBudget<P, A> {
         final Queue<A> held = new ArrayDeque<>();
         long lastStartTick = tick;
         long attempts;
+        int backoffTicks = 1;
 
         boolean isLeaseOver() {
             return tick - firstTick >= ticksPerLease;
         }
 
         boolean isDue() {
-            return !held.isEmpty() && tick - lastStartTick >= (isLeaseOver() ? TICKS_PER_ATTEMPT_AFTER_LEASE : 1);
+            int pauseTicks = Math.max(backoffTicks, isLeaseOver() ? TICKS_PER_ATTEMPT_AFTER_LEASE : 1);
+            return !held.isEmpty() && tick - lastStartTick >= pauseTicks;
         }
 
         A startOldest() {
             lastStartTick = tick;
+            if (areFewPeersSilent && attempts > FREE_ATTEMPTS) {
+                backoffTicks = Math.min(2 * backoffTicks, MAX_BACKOFF_TICKS);
+            }
             return held.remove();
         }
     }
@@ -88,11 +100,15 @@ public final class ReconnectBudget<P, A> {
         return started;
     }
 
-    /** Advances by one tick, and returns the attempts that start now. */
-    public List<A> tick() {
+    /** Advances by one tick, given the number of all peers, and returns the attempts that start now. */
+    public List<A> tick(int peerCount) {
         tick++;
         allowance = ATTEMPTS_PER_TICK;
         silentPeers.values().removeIf(peer -> peer.held.isEmpty() && tick - peer.lastStartTick >= IDLE_TICKS);
+        areFewPeersSilent = peerCount >= MIN_PEERS_FOR_BACKOFF && 3 * silentPeers.size() < peerCount;
+        if (!areFewPeersSilent) {
+            silentPeers.values().forEach(peer -> peer.backoffTicks = 1);
+        }
         return startDueAttempts();
     }
 

@@ -25,8 +25,8 @@ final class ReconnectGate {
         start(it -> it.onHeard(peer));
     }
 
-    void tick() {
-        start(ReconnectBudget::tick);
+    void tick(int peerCount) {
+        start(it -> it.tick(peerCount));
     }
 
     void releaseAll() {

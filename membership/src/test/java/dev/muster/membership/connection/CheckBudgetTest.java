@@ -20,7 +20,7 @@ class CheckBudgetTest {
 
     private final class Peer {
         final ConnectionProgress progress = new ConnectionProgress(true, LEASE);
-        final RequestPace pace = new RequestPace(LEASE);
+        final RequestPace pace = new RequestPace();
         final List<Integer> requestTicks = new ArrayList<>();
         final List<Integer> replacementTicks = new ArrayList<>();
         final int ticksPerMessage;
@@ -154,6 +154,36 @@ class CheckBudgetTest {
         run(7);
 
         assertThat(peers).flatMap(peer -> peer.replacementTicks).containsExactly(7, 7, 7, 7);
+    }
+
+    @Test
+    void late_connections_are_not_replaced_once_several_have_been_slow_but_a_dead_one_is() {
+        recordRoundTrips(3, 4);
+        Peer dead = addPeers(1, 1, false).get(0);
+
+        run(16);
+
+        assertThat(dead.replacementTicks).containsExactly(16);
+    }
+
+    @Test
+    void the_pauses_of_two_peers_add_no_patience() {
+        recordRoundTrips(2, 100);
+
+        assertThat(budget.patienceTicks()).isZero();
+    }
+
+    @Test
+    void the_patience_is_bounded_and_ends_with_the_slowness() {
+        recordRoundTrips(5, 100);
+        assertThat(budget.patienceTicks()).isEqualTo(24);
+
+        run(40);
+        assertThat(budget.patienceTicks()).isZero();
+    }
+
+    private void recordRoundTrips(int count, int ticks) {
+        IntStream.range(0, count).forEach(sample -> budget.recordRoundTrip(ticks));
     }
 
     private List<Peer> addPeers(int count, int ticksPerMessage, boolean answers) {

@@ -70,6 +70,24 @@ class ConnectionProgressTest {
     }
 
     @Test
+    void a_control_connection_survives_acknowledgments_that_come_ever_later() {
+        int sent = 0;
+        for (int delay : new int[] {5, 5, 5, 8, 8, 8, 12, 12, 12}) {
+            int acknowledged = sent;
+            assertThat(run(delay, tick -> tick(control, acknowledged + tick, acknowledged, SMALL, false)))
+                    .doesNotContain(Action.REPLACE);
+            sent += delay;
+        }
+    }
+
+    @Test
+    void a_slow_cluster_adds_no_wait_if_the_peer_answers_on_the_other_connection() {
+        IntStream.range(0, 5).forEach(sample -> budget.recordRoundTrip(10));
+
+        assertThat(run(7, tick -> tick(control, tick, 0, SMALL, true))).endsWith(Action.REPLACE);
+    }
+
+    @Test
     void a_large_message_gets_time_to_arrive_until_it_is_acknowledged() {
         assertThat(run(32, tick -> tick(messages, tick, 0, tick == 1 ? 256 << 10 : SMALL, true)))
                 .doesNotContain(Action.REPLACE);

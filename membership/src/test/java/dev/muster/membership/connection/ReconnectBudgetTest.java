@@ -13,6 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** An attempt is represented by the number of its peer. */
 class ReconnectBudgetTest {
     private final ReconnectBudget<Integer, Integer> budget = new ReconnectBudget<>(Duration.ofSeconds(3));
+    private int peerCount = 2;
 
     @Test
     void both_connections_to_a_peer_are_reopened_at_once_although_many_peers_are_dead() {
@@ -37,6 +38,23 @@ class ReconnectBudgetTest {
 
         assertThat(IntStream.rangeClosed(1, 24).filter(tick -> !tickAndFail().isEmpty()))
                 .containsExactly(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 15, 19, 23);
+    }
+
+    @Test
+    void the_pause_between_the_attempts_to_one_of_many_peers_doubles() {
+        peerCount = 31;
+        failPeers(1);
+
+        assertThat(IntStream.rangeClosed(1, 48).filter(tick -> !tickAndFail().isEmpty()))
+                .containsExactly(1, 3, 7, 15, 31, 47);
+    }
+
+    @Test
+    void a_node_that_finds_a_third_of_its_peers_silent_keeps_the_full_rate() {
+        peerCount = 9;
+        failPeers(3);
+
+        assertThat(IntStream.rangeClosed(1, 11)).allMatch(tick -> !tickAndFail().isEmpty());
     }
 
     @ParameterizedTest
@@ -73,7 +91,7 @@ class ReconnectBudgetTest {
     void one_successful_attempt_after_an_outage_leads_to_all_others_without_a_tick() {
         failPeers(100);
 
-        List<Integer> connected = new ArrayList<>(budget.tick());
+        List<Integer> connected = new ArrayList<>(budget.tick(peerCount));
         for (int index = 0; index < connected.size(); index++) {
             connected.addAll(budget.onHeard(connected.get(index)));
         }
@@ -92,7 +110,7 @@ class ReconnectBudgetTest {
     void a_peer_without_attempts_is_forgotten() {
         failPeers(1);
 
-        IntStream.range(0, 130).forEach(tick -> budget.tick());
+        IntStream.range(0, 130).forEach(tick -> budget.tick(peerCount));
 
         assertThat(budget.onAttempt(0, 0)).containsExactly(0);
         assertThat(budget.onAttempt(0, 0)).containsExactly(0);
@@ -108,7 +126,7 @@ class ReconnectBudgetTest {
     }
 
     private List<Integer> tickAndFail() {
-        List<Integer> started = budget.tick();
+        List<Integer> started = budget.tick(peerCount);
         started.forEach(this::fail);
         return started;
     }

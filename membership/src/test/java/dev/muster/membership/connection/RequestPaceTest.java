@@ -4,20 +4,35 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.connection.ConnectionProgress.Action;
 import dev.muster.membership.connection.RequestPace.Requests;
-import java.time.Duration;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class RequestPaceTest {
     private final CheckBudget budget = new CheckBudget();
-    private final RequestPace pace = new RequestPace(Duration.ofSeconds(1));
+    private final RequestPace pace = new RequestPace();
 
     @Test
-    void a_peer_that_is_silent_for_a_lease_gets_one_request_per_second_until_it_is_heard() {
-        assertThat(IntStream.rangeClosed(1, 19)
-                        .filter(tick ->
-                                tick(Action.REQUEST, Action.NONE, tick == 14).isOnControl()))
-                .containsExactly(1, 2, 3, 4, 8, 12, 14, 15, 16, 17);
+    void a_request_is_repeated_after_an_answer_and_otherwise_every_two_seconds() {
+        assertThat(IntStream.rangeClosed(1, 22)
+                        .filter(tick -> tick(Action.NONE, Action.REQUEST_ON_BOTH, tick == 12 || tick == 13)
+                                .isOnControl()))
+                .containsExactly(1, 9, 12, 13, 21);
+    }
+
+    @Test
+    void a_request_is_repeated_on_a_new_connection() {
+        tick(Action.REQUEST_ON_BOTH, Action.NONE, false);
+
+        pace.onConnecting();
+
+        assertThat(tick(Action.REQUEST_ON_BOTH, Action.NONE, false)).isEqualTo(new Requests(true, true));
+    }
+
+    @Test
+    void a_request_is_repeated_when_the_control_connection_delivers_again() {
+        tick(Action.REQUEST_ON_BOTH, Action.REQUEST_ON_BOTH, false);
+
+        assertThat(tick(Action.NONE, Action.REQUEST_ON_BOTH, false)).isEqualTo(new Requests(true, true));
     }
 
     @Test
@@ -28,8 +43,8 @@ class RequestPaceTest {
         assertThat(tick(Action.NONE, Action.REQUEST_ON_BOTH, false)).isEqualTo(new Requests(true, true));
     }
 
-    private Requests tick(Action control, Action messages, boolean wasHeard) {
+    private Requests tick(Action control, Action messages, boolean hasAnswered) {
         budget.startTick(0, 1, false);
-        return pace.tick(control, messages, wasHeard, budget);
+        return pace.tick(control, messages, hasAnswered, budget);
     }
 }

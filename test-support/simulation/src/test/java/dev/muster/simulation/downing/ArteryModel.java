@@ -143,7 +143,7 @@ final class ArteryModel implements VirtualNetwork.Transport<SimulatedFrame> {
                     peers.stream().filter(Association::isChecked).toList();
             checks.startTick(checked.stream().filter(Association::isLate).count(), checked.size(), false);
             peers.forEach(Association::tick);
-            reconnects.tick().forEach(Runnable::run);
+            reconnects.tick(peers.size()).forEach(Runnable::run);
             runOn(node, tickNanos, this::tick);
         }
     }
@@ -158,7 +158,7 @@ final class ArteryModel implements VirtualNetwork.Transport<SimulatedFrame> {
         boolean hasEverHeard;
         boolean hasAnswered;
         boolean wasHeard;
-        final RequestPace pace = new RequestPace(world.plan.settings().lease());
+        final RequestPace pace = new RequestPace();
 
         Association(SimulatedDowningNode from, SimulatedDowningNode to) {
             this.from = from;
@@ -207,7 +207,7 @@ final class ArteryModel implements VirtualNetwork.Transport<SimulatedFrame> {
 
         private void tick() {
             if (isChecked() && !disabledRules.contains(Rule.REPLACE)) {
-                RequestPace.Requests requests = pace.tick(check(control), check(messages), wasHeard, monitor.checks);
+                RequestPace.Requests requests = pace.tick(check(control), check(messages), hasAnswered, monitor.checks);
                 if (requests.isOnControl()) {
                     control.send(new Message(Kind.REQUEST, null));
                 }
@@ -295,6 +295,7 @@ final class ArteryModel implements VirtualNetwork.Transport<SimulatedFrame> {
             connection = attempt;
             if (isControl) { // Production cannot observe the attempts of the message stream.
                 progress.onConnecting(sent);
+                association(from, to).pace.onConnecting();
             }
             Association own = association(from, to);
             Runnable start = () -> start(attempt, firstMessage);
