@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.muster.membership.NodeLease;
+import dev.muster.membership.connection.MessagesLost;
 import dev.muster.runtime.shutdown.ResourceStack;
 import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.EntityRef;
@@ -83,6 +84,19 @@ class BrokenConnectionsTest {
         }
     }
 
+    private static final class LossListener extends AbstractActor {
+        private final Queue<MessagesLost> losses;
+
+        LossListener(Queue<MessagesLost> losses) {
+            this.losses = losses;
+        }
+
+        @Override
+        public Receive createReceive() {
+            return receiveBuilder().match(MessagesLost.class, losses::add).build();
+        }
+    }
+
     @AfterEach
     void stop() {
         proxies.forEach(Relay::resume);
@@ -127,6 +141,24 @@ class BrokenConnectionsTest {
 
         assertAllArrivedInOrder();
         assertThat(nodes).flatMap(node -> node.membership().decisions()).isEmpty();
+    }
+
+    @Test
+    void both_nodes_learn_that_a_reset_has_lost_a_message() throws IOException {
+        EntityRef<Box> box = startWithBoxOnLast(2, "20s");
+        Queue<MessagesLost> losses = new ConcurrentLinkedQueue<>();
+        for (Node node : nodes) {
+            ExtendedActorSystem system = (ExtendedActorSystem) node.system().classicSystem();
+            Props listener = Props.create(LossListener.class, () -> new LossListener(losses));
+            system.eventStream().subscribe(system.systemActorOf(listener, "losses"), MessagesLost.class);
+        }
+        proxies.get(1).stallOpenConnections(Relay.MESSAGES);
+        await().atMost(LONG).until(() -> expiresAsNotApplied(box));
+
+        proxies.get(1).reset(Relay.MESSAGES);
+
+        await().atMost(LONG).until(() -> losses.stream().distinct().count() == 2);
+        assertThat(box.ask(new Box.Where(), LONG)).succeedsWithin(LONG).isEqualTo(1);
     }
 
     @Test

@@ -71,6 +71,15 @@ final class Relay implements AutoCloseable {
         return () -> stall.complete(null);
     }
 
+    /** Closes the open connections of one kind. What a stall has held back is lost. */
+    void reset(int kind) throws IOException {
+        for (Map.Entry<Socket, Integer> connection : kinds.entrySet()) {
+            if (connection.getValue() == kind) {
+                connection.getKey().close();
+            }
+        }
+    }
+
     /** Stalls the open connections of one kind, and all later ones, until {@link #resume} is called. */
     void hang(int kind) {
         passingByKind.put(kind, new CompletableFuture<>());

@@ -1,6 +1,5 @@
 package dev.muster.entities.lifecycle;
 
-import dev.muster.membership.retry.Backoff;
 import java.time.Duration;
 import java.util.List;
 
@@ -8,7 +7,7 @@ import java.util.List;
  * The time limits of a hand-off and of a leave. Those from {@code queues} to {@code siblings} count from the moment at
  * which a shard begins to passivate its entities.
  *
- * @param repeat how often a message is repeated until it is answered, because a broken connection may lose it
+ * @param repeat the longest pause before a step that sends no message of its own is tried again
  * @param prepare how long an owner tries to quiesce a shard before it keeps the shard
  * @param senders how long a shard that must stop waits for a silent sender, which normally returns or is removed sooner
  * @param queues how long entities work off their queues before they hand the rest back
@@ -52,14 +51,6 @@ public record HandOffDeadlines(
         requireAscending(repeat, prepare, movedSender, senders);
         requireAscending(queues, promptStop, backgroundWork, awaitedWork, siblings, stall);
         requireAscending(step, reserve, stall);
-    }
-
-    /**
-     * Returns the delay before a message to many members is sent again. It doubles after the second repetition, up to
-     * four times {@link #repeat}, because by then the recipients are more likely to be slow than to have missed it.
-     */
-    public Duration repeatAfter(int repetitions) {
-        return Backoff.doubling(repeat.toNanos(), 2).delay(repetitions);
     }
 
     private static void requireAscending(Duration... limits) {

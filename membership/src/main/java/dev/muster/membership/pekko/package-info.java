@@ -12,6 +12,7 @@
  *   <li>{@code ConnectionStamps} is a {@code RemoteInstrument}, and repeats how Artery chooses a message's queue.
  *       It stays in {@code connection}, because applications name it in their settings.
  *   <li>{@code ReconnectMailbox}, also in {@code connection}, relies on the name {@code IO-TCP} of the TCP manager.
+ *   <li>{@code LossReporter} relies on the sender of a {@code Tcp.Connect} stopping when its connection ends.
  * </ul>
  */
 @Internal

@@ -7,8 +7,10 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -45,7 +47,6 @@ import scala.PartialFunction;
 import scala.Product;
 import scala.collection.immutable.IndexedSeq;
 import scala.collection.immutable.Seq;
-import scala.concurrent.duration.FiniteDuration;
 import scala.jdk.javaapi.DurationConverters;
 import scala.runtime.BoxedUnit;
 
@@ -60,7 +61,8 @@ import scala.runtime.BoxedUnit;
  *   <li>The shards of a leaving node move in groups according to its {@link DrainSchedule}. The shards of a lost node
  *       are reallocated without waiting for requests.
  *   <li>It looks up the regions of new members instead of waiting for their next registration attempt.
- *   <li>Its {@link HandOffWorker}s repeat their messages.
+ *   <li>A {@link HandOffWorker} moves a whole group of shards, and repeats lost messages.
+ *   <li>It announces the shards that have moved, so that senders need not poll for them.
  *   <li>A read or write of its state that is repeated gets more time; see {@link StateRetries}.
  * </ul>
  *
@@ -68,13 +70,16 @@ import scala.runtime.BoxedUnit;
  * {@link #state()} during a write, so that state must never contain uncommitted allocations.
  */
 final class CoordinatorActor extends DDataShardCoordinator {
-    private static final Duration NOTIFY_RETRY_INTERVAL = Duration.ofMillis(100);
+    /** Keeps the messages of a group well within a frame. */
+    private static final int MAX_GROUP_SIZE = 4096;
+
     private static final Duration DRAIN_CHECK_INTERVAL = Duration.ofMillis(100);
     private static final String REMEMBERED_SHARDS_CHILD = "RememberEntitiesStore";
 
     private final BatchAllocationStrategy allocation;
 
-    private final FiniteDuration handOffTimeout;
+    private final RegionNodes nodes;
+    private final Duration handOffTimeout;
 
     /** Null while Pekko's constructor sends the first read. */
     private final @Nullable StateRetries retries;
@@ -85,6 +90,9 @@ final class CoordinatorActor extends DDataShardCoordinator {
     /** Unallocated shards that need a home. */
     private final Set<String> pendingShards = new HashSet<>();
 
+    /** Those of them that have had a home. */
+    private final Set<String> movingShards = new HashSet<>();
+
     private final Map<ActorRef, DrainSchedule> drainSchedules = new HashMap<>();
     /** The allocations that the current write contains in addition to the one that Pekko requested. */
     private Map<String, ActorRef> batch = Map.of();
@@ -93,18 +101,17 @@ final class CoordinatorActor extends DDataShardCoordinator {
         INSTANCE
     }
 
-    /** Reports a terminated region and the shards that it hosted. */
-    private record RegionLost(ActorRef region, List<String> shards) implements NoSerializationVerificationNeeded {}
-
     CoordinatorActor(
             String typeName,
             ClusterShardingSettings settings,
             BatchAllocationStrategy allocation,
+            RegionNodes nodes,
             ActorRef replicator,
             int majorityMinCap,
             Option<RememberEntitiesProvider> rememberedShards) {
         super(typeName, settings, allocation, replicator, majorityMinCap, rememberedShards);
         this.allocation = allocation;
+        this.nodes = nodes;
         this.retries = new StateRetries(
                 cluster(),
                 typeName,
@@ -112,7 +119,8 @@ final class CoordinatorActor extends DDataShardCoordinator {
                 majorityMinCap,
                 request -> replicator.tell(request, self()));
 
-        this.handOffTimeout = settings.tuningParameters().handOffTimeout();
+        this.handOffTimeout =
+                DurationConverters.toJava(settings.tuningParameters().handOffTimeout());
     }
 
     /** Keeps Pekko's class as the logger name, because all messages logged here come from Pekko. */
@@ -162,9 +170,7 @@ final class CoordinatorActor extends DDataShardCoordinator {
                 .match(ClusterEvent.MemberUp.class, up -> identifyRegion(up.member()))
                 .match(ActorIdentity.class, found -> found.getActorRef().ifPresent(this::registerRegion))
                 .matchEquals(DrainNextGroup.INSTANCE, next -> drainNextGroups())
-                .match(RegionLost.class, this::notifyRebalanceWorkers)
                 .match(ShardCoordinator$Internal$StateInitialized$.class, late -> {})
-                .match(ShardRegion.StartEntityAck.class, started -> {})
                 .build()
                 .onMessage()
                 .orElse(super.active());
@@ -181,26 +187,32 @@ final class CoordinatorActor extends DDataShardCoordinator {
 
     @Override
     public void continueRebalance(scala.collection.immutable.Set<String> shards) {
-        for (String shard : asJava(shards)) {
-            if (state().shards().contains(shard)) {
-                startHandOff(shard, state().shards().apply(shard), true);
-            }
+        startHandOff(asJava(shards));
+    }
+
+    private void startHandOff(Collection<String> shards) {
+        List<String> movable = shards.stream()
+                .filter(shard -> state().shards().contains(shard)
+                        && !rebalanceInProgress().contains(shard))
+                .toList();
+        for (int start = 0; start < movable.size(); start += MAX_GROUP_SIZE) {
+            startWorker(movable.subList(start, Math.min(movable.size(), start + MAX_GROUP_SIZE)));
         }
     }
 
-    private void startHandOff(String shard, ActorRef owner, boolean isRebalance) {
-        if (rebalanceInProgress().contains(shard)) {
-            return;
+    private void startWorker(List<String> shards) {
+        Map<String, ActorRef> owners = new LinkedHashMap<>();
+        var waitingRegions = new HashMap<>(asJava(rebalanceInProgress()));
+        for (String shard : shards) {
+            owners.put(shard, state().shards().apply(shard));
+            waitingRegions.put(shard, asScala(Set.<ActorRef>of()).toSet());
         }
-        String type = typeName();
-        scala.collection.immutable.Set<ActorRef> regions =
-                state().regions().keySet().concat(state().regionProxies()).toSet();
+        Set<ActorRef> regions = new HashSet<>(asJava(state().regions()).keySet());
+        regions.addAll(asJava(state().regionProxies()));
         Props worker = Props.create(
                         HandOffWorker.class,
-                        () -> new HandOffWorker(type, shard, owner, handOffTimeout, regions, isRebalance))
+                        () -> new HandOffWorker(new GroupHandOff<>(owners, regions), nodes, handOffTimeout))
                 .withDispatcher(context().props().dispatcher());
-        var waitingRegions = new HashMap<>(asJava(rebalanceInProgress()));
-        waitingRegions.put(shard, asScala(Set.<ActorRef>of()).toSet());
         rebalanceInProgress_$eq(scala.collection.immutable.Map.from(asScala(waitingRegions)));
         rebalanceWorkers_$eq(rebalanceWorkers().incl(context().actorOf(worker)).toSet());
     }
@@ -237,14 +249,15 @@ final class CoordinatorActor extends DDataShardCoordinator {
         writeAttempts = 0;
         if (event instanceof ShardCoordinator$Internal$ShardHomeDeallocated stopped) {
             pendingShards.add(stopped.shard());
+            movingShards.add(stopped.shard());
             apply.apply(event);
             self().tell(DrainNextGroup.INSTANCE, self());
         } else if (event instanceof ShardCoordinator$Internal$ShardHomeAllocated first) {
             batch = allocateBatchWith(first);
             updateThen(event, apply, () -> onBatchWritten(first));
         } else if (event instanceof ShardCoordinator$Internal$ShardRegionTerminated ended) {
-            RegionLost regionLost = new RegionLost(ended.region(), shardsOf(ended.region()));
-            updateThen(event, apply, () -> reallocateShards(regionLost));
+            List<String> orphans = shardsOf(ended.region());
+            updateThen(event, apply, () -> reallocateShards(ended.region(), orphans));
         } else {
             super.update(event, apply);
         }
@@ -316,7 +329,7 @@ final class CoordinatorActor extends DDataShardCoordinator {
     }
 
     /**
-     * Commits and publishes the batch. It also starts the owner actors of the shards, because their entities may have
+     * Commits and publishes the batch. It also starts the owner actors of the shards that have moved, because their entities may have
      * due reminders or messages that no request would trigger.
      */
     private void onBatchWritten(ShardCoordinator$Internal$ShardHomeAllocated first) {
@@ -325,11 +338,20 @@ final class CoordinatorActor extends DDataShardCoordinator {
         homes.put(first.shard(), first.region());
         batch = Map.of();
         broadcastHomes(homes);
+        pendingShards.removeAll(homes.keySet());
+        List<String> moved = new ArrayList<>();
         homes.forEach((shard, region) -> {
-            if (pendingShards.remove(shard) || state().rememberEntities()) {
-                region.tell(new ShardRegion.StartEntity(shard), self());
+            boolean hasMoved = movingShards.remove(shard);
+            if (hasMoved) {
+                moved.add(shard);
+            }
+            if (hasMoved || state().rememberEntities()) {
+                region.tell(new ShardRegion.StartEntity(shard), ignoreRef);
             }
         });
+        if (!moved.isEmpty()) {
+            nodes.announceMoved(asJava(state().regions()).keySet(), moved);
+        }
     }
 
     /**
@@ -346,29 +368,20 @@ final class CoordinatorActor extends DDataShardCoordinator {
         asJava(state().regions()).keySet().forEach(region -> region.tell(message, self()));
     }
 
-    private void reallocateShards(RegionLost regionLost) {
-        pendingShards.addAll(regionLost.shards());
-        regionLost.shards().forEach(shard -> self().tell(new ShardCoordinator$Internal$GetShardHome(shard), ignoreRef));
-        notifyRebalanceWorkers(regionLost);
-    }
-
-    /**
-     * Repeatedly notifies the rebalance workers of a lost region. A worker that has just started treats the first
-     * notice as an acknowledgment, and would otherwise wait a minute for the shard to stop.
-     */
-    private void notifyRebalanceWorkers(RegionLost regionLost) {
-        if (regionLost.shards().stream().anyMatch(rebalanceInProgress()::contains)) {
-            Object ended = new ShardCoordinator$RebalanceWorker$ShardRegionTerminated(regionLost.region());
-            asJava(rebalanceWorkers()).forEach(worker -> worker.tell(ended, self()));
-            timers().startSingleTimer(regionLost, regionLost, DurationConverters.toScala(NOTIFY_RETRY_INTERVAL));
-        }
+    /** Pekko has notified only the workers that existed before the write. */
+    private void reallocateShards(ActorRef lostRegion, List<String> shards) {
+        pendingShards.addAll(shards);
+        movingShards.addAll(shards);
+        shards.forEach(shard -> self().tell(new ShardCoordinator$Internal$GetShardHome(shard), ignoreRef));
+        Object ended = new ShardCoordinator$RebalanceWorker$ShardRegionTerminated(lostRegion);
+        asJava(rebalanceWorkers()).forEach(worker -> worker.tell(ended, self()));
     }
 
     /** Drains a leaving region in groups. If no region remains, pacing has no benefit, so all shards stop at once. */
     @Override
     public void shutdownShards(ActorRef region, scala.collection.immutable.Set<String> shards) {
         if (eligibleRegions(state()).isEmpty()) {
-            asJava(shards).forEach(shard -> startHandOff(shard, region, false));
+            startHandOff(asJava(shards));
             return;
         }
         drainSchedules.put(
@@ -384,11 +397,10 @@ final class CoordinatorActor extends DDataShardCoordinator {
                             DrainNextGroup.INSTANCE,
                             DurationConverters.toScala(DRAIN_CHECK_INTERVAL));
         }
-        drainSchedules.forEach((region, schedule) -> {
-            List<String> group =
-                    schedule.takeNextGroup(shardsOf(region), rebalanceInProgress()::contains, System.nanoTime());
-            group.forEach(shard -> startHandOff(shard, region, false));
-        });
+        List<String> group = new ArrayList<>();
+        drainSchedules.forEach((region, schedule) -> group.addAll(
+                schedule.takeNextGroup(shardsOf(region), rebalanceInProgress()::contains, System.nanoTime())));
+        startHandOff(group);
     }
 
     private List<String> shardsOf(ActorRef region) {

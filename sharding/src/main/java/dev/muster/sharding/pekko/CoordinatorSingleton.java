@@ -52,7 +52,8 @@ public final class CoordinatorSingleton {
             ActorSystem system,
             String typeName,
             ClusterShardingSettings settings,
-            BatchAllocationStrategy allocation) {
+            BatchAllocationStrategy allocation,
+            RegionNodes nodes) {
         if (settings.role().isDefined()
                 || !settings.stateStoreMode().equals(ClusterShardingSettings.StateStoreModeDData())) {
             return startRegion.get();
@@ -67,6 +68,7 @@ public final class CoordinatorSingleton {
                         typeName,
                         settings,
                         allocation,
+                        nodes,
                         replicator.join(),
                         majorityMinCap,
                         rememberedShards(system, typeName, settings, allocation))));

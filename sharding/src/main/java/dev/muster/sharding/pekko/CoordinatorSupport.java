@@ -70,15 +70,19 @@ public final class CoordinatorSupport implements Extension {
 
     static List<String> findMissing(ClassLoader loader) {
         LinkageCheck check = new LinkageCheck(loader, PEKKO);
-        for (String subclass : List.of("CoordinatorActor", "HandOffWorker")) {
-            check.requireReferencesOf(OWN + subclass);
-            check.requireOverridesOf(OWN + subclass);
-        }
-        for (String user :
-                List.of("CoordinatorSingleton", "AllShardsRemembered", "RememberedShardsActor", "StateRetries")) {
+        check.requireOverridesOf(OWN + "CoordinatorActor");
+        for (String user : List.of(
+                "CoordinatorActor",
+                "HandOffWorker",
+                "ShardHomes",
+                "CoordinatorSingleton",
+                "AllShardsRemembered",
+                "RememberedShardsActor",
+                "StateRetries")) {
             check.requireReferencesOf(OWN + user);
         }
         check.requireDeclaredMethod(SHARDING + "ClusterSharding", "guardian");
+        check.requireDeclaredMethod(SHARDING + "ShardCoordinator$RebalanceDone", "ok");
         check.requireClass(SHARDING + "ShardCoordinator$RebalanceTick$");
         check.requireLiteral(SHARDING + "DDataShardCoordinator", "RememberEntitiesStore");
         for (String actorName : List.of("replicator", "Coordinator", "singleton", "coordinator")) {

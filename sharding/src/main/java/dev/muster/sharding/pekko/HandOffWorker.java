@@ -1,83 +1,101 @@
 package dev.muster.sharding.pekko;
 
-import static scala.jdk.javaapi.CollectionConverters.asJava;
-
-import dev.muster.membership.retry.Backoff;
+import dev.muster.membership.connection.MessagesLost;
+import dev.muster.sharding.pekko.GroupHandOff.Output;
 import java.time.Duration;
+import java.util.List;
+import org.apache.pekko.actor.AbstractActorWithTimers;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.NoSerializationVerificationNeeded;
 import org.apache.pekko.cluster.sharding.ShardCoordinator;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$BeginHandOff;
+import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$BeginHandOffAck;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$HandOff;
-import org.apache.pekko.japi.pf.ReceiveBuilder;
-import scala.PartialFunction;
-import scala.collection.immutable.Set;
-import scala.concurrent.duration.FiniteDuration;
-import scala.jdk.javaapi.DurationConverters;
-import scala.runtime.BoxedUnit;
+import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$ShardStopped;
+import org.apache.pekko.cluster.sharding.ShardCoordinator$RebalanceWorker$ShardRegionTerminated;
 
 /**
- * Pekko's worker for the hand-off of one shard, extended to repeat its messages until they are answered. Pekko sends
- * each once, so a broken connection would withhold the shard's home until the hand-off times out. Regions answer both
- * messages any number of times.
+ * Runs a {@link GroupHandOff} in place of Pekko's worker for each shard, and reports to the coordinator as those do. Each
+ * group has its own actor, so that a late answer never counts for a later hand-off.
  */
-final class HandOffWorker extends ShardCoordinator.RebalanceWorker {
-    /** Each repetition can go to every region, for each moving shard, so it must not keep pace with slow regions. */
-    private static final Backoff REPEAT_BACKOFF = Backoff.between(Duration.ofMillis(500), Duration.ofSeconds(4));
+final class HandOffWorker extends AbstractActorWithTimers {
+    private static final Duration TICK = Duration.ofMillis(250);
 
-    private final String shard;
-    private final ActorRef owner;
-    private int repetitions;
+    private final GroupHandOff<ActorRef> group;
+    private final RegionNodes nodes;
+    private final Duration timeout;
 
-    private enum Repeat implements NoSerializationVerificationNeeded {
-        INSTANCE
+    private enum Timer implements NoSerializationVerificationNeeded {
+        TICK,
+        TIMEOUT
     }
 
-    HandOffWorker(
-            String typeName,
-            String shard,
-            ActorRef owner,
-            FiniteDuration timeout,
-            Set<ActorRef> regions,
-            boolean isRebalance) {
-        super(typeName, shard, owner, timeout, regions, isRebalance);
-        this.shard = shard;
-        this.owner = owner;
-        scheduleRepeat();
+    HandOffWorker(GroupHandOff<ActorRef> group, RegionNodes nodes, Duration timeout) {
+        this.group = group;
+        this.nodes = nodes;
+        this.timeout = timeout;
     }
 
-    private void scheduleRepeat() {
-        timers().startSingleTimer(
-                        Repeat.INSTANCE,
-                        Repeat.INSTANCE,
-                        DurationConverters.toScala(REPEAT_BACKOFF.delay(repetitions)));
-    }
-
-    /** Waits until every region has forgotten the shard's home. */
     @Override
-    public PartialFunction<Object, BoxedUnit> receive() {
-        Object begin = new ShardCoordinator$Internal$BeginHandOff(shard);
-        return repeating(() -> asJava(remaining()).forEach(region -> region.tell(begin, self())))
-                .orElse(super.receive());
+    public void preStart() {
+        getContext().getSystem().getEventStream().subscribe(getSelf(), MessagesLost.class);
+        getTimers().startTimerWithFixedDelay(Timer.TICK, Timer.TICK, TICK);
+        getTimers().startSingleTimer(Timer.TIMEOUT, Timer.TIMEOUT, timeout);
+        perform(group.request(region -> true));
     }
 
-    /** Waits until the shard has stopped. Its region would start it again if it still had the home. */
     @Override
-    public PartialFunction<Object, BoxedUnit> stoppingShard() {
-        repetitions = 0;
-        scheduleRepeat();
-        return repeating(() -> owner.tell(new ShardCoordinator$Internal$HandOff(shard), self()))
-                .orElse(super.stoppingShard());
+    public Receive createReceive() {
+        return receiveBuilder()
+                .match(
+                        ShardCoordinator$Internal$BeginHandOffAck.class,
+                        ack -> perform(group.onForgotten(
+                                getSender(), List.of(ack.shard().split(ShardHomes.SEPARATOR, -1)))))
+                .match(
+                        ShardCoordinator$Internal$ShardStopped.class,
+                        stopped -> perform(group.onStopped(stopped.shard())))
+                .match(
+                        ShardCoordinator$RebalanceWorker$ShardRegionTerminated.class,
+                        ended -> perform(group.onTerminated(ended.region())))
+                .match(
+                        MessagesLost.class,
+                        lost -> perform(
+                                group.request(region -> region.path().address().equals(lost.peer()))))
+                .matchEquals(Timer.TICK, tick -> perform(group.tick(System.nanoTime())))
+                .matchEquals(Timer.TIMEOUT, due -> perform(group.onTimeout()))
+                .build();
     }
 
-    private PartialFunction<Object, BoxedUnit> repeating(Runnable send) {
-        return ReceiveBuilder.create()
-                .matchEquals(Repeat.INSTANCE, due -> {
-                    send.run();
-                    repetitions++;
-                    scheduleRepeat();
-                })
-                .build()
-                .onMessage();
+    /** The message's class is private to Pekko. */
+    private static Object toRebalanceDone(GroupHandOff.Done<ActorRef> done) {
+        try {
+            return Class.forName(ShardCoordinator.class.getName() + "$RebalanceDone")
+                    .getConstructor(String.class, boolean.class)
+                    .newInstance(done.shard(), done.hasStopped());
+        } catch (ReflectiveOperationException failure) {
+            throw new IllegalStateException("Unsupported Pekko version: cannot report the end of a hand-off", failure);
+        }
+    }
+
+    private void perform(List<Output<ActorRef>> outputs) {
+        for (Output<ActorRef> output : outputs) {
+            if (output instanceof GroupHandOff.ForgetOwn<ActorRef> own) {
+                own.region().tell(new ShardCoordinator$Internal$BeginHandOff(own.shard()), getSelf());
+            } else if (output instanceof GroupHandOff.ForgetOthers<ActorRef> others) {
+                nodes.forgetHomes(others.region(), others.shards(), getSelf());
+            } else if (output instanceof GroupHandOff.Stop<ActorRef> stop) {
+                stop.owner().tell(new ShardCoordinator$Internal$HandOff(stop.shard()), getSelf());
+            } else if (output instanceof GroupHandOff.Done<ActorRef> done) {
+                // The coordinator reports no more terminated regions to the sender of a result.
+                ActorRef sender = group.isFinished() ? getSelf() : ActorRef.noSender();
+                getContext().getParent().tell(toRebalanceDone(done), sender);
+            } else {
+                throw new AssertionError("unhandled " + output);
+            }
+        }
+        if (group.isFinished()) {
+            getContext().getSystem().getEventStream().unsubscribe(getSelf());
+            getContext().stop(getSelf());
+        }
     }
 }

@@ -6,7 +6,8 @@
  *       drain a leaving node in groups. It uses the state and messages in {@code ShardCoordinator.Internal}, the
  *       provider's {@code ignoreRef}, the names {@code RebalanceTick} and {@code RememberEntitiesStore}, and the actor
  *       path from a coordinator to its regions.
- *   <li>{@code HandOffWorker} extends {@code RebalanceWorker}, to repeat the messages of a hand-off.
+ *   <li>{@code HandOffWorker} replaces {@code RebalanceWorker}, to hand off a group of shards. It and {@link
+ *       ShardHomes} use that worker's messages, and it creates {@code RebalanceDone} by reflection.
  *   <li>{@link CoordinatorSingleton} installs that coordinator, for which Pekko has no setting. It reads the sharding
  *       guardian by reflection, adds a child to its {@code ActorCell}, and copies the names of its children.
  *   <li>{@link CoordinatorSupport} checks that Pekko has what the coordinator's classes need. It reads their references

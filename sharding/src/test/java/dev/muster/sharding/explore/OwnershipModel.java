@@ -129,7 +129,7 @@ final class OwnershipModel {
                 world.fault == Fault.HOLDS_RETURNED_MESSAGES_LAST
                         ? HeldOrder.Phase.UNSENT
                         : HeldOrder.Phase.HANDED_BACK);
-        host.route.onMessageHeld(host.clock).forEach(output -> output.dispatchTo(new RouteOutputs(world, host, this)));
+        host.route.onMessageHeld().forEach(output -> output.dispatchTo(new RouteOutputs(world, host, this)));
     }
 
     private void sendMarkers(ModelNode host) {
@@ -196,7 +196,7 @@ final class OwnershipModel {
         ownership.markStopping();
         host.hosting = false;
         host.route
-                .onShardReleased(world.id(host.index), ownership.epoch(), host.clock)
+                .onShardReleased(world.id(host.index), ownership.epoch())
                 .forEach(output -> output.dispatchTo(new RouteOutputs(world, host, this)));
         world.graces.add(GracePeriod.ofStop(host.index, RouteOutputs.inside(world, host)));
     }

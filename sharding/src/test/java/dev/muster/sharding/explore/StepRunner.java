@@ -86,7 +86,7 @@ final class StepRunner {
         Item message = sender.carried();
         if (sender.seenTarget == ModelThread.HELD && host.target == ModelThread.HELD) {
             host.held.add(message, HeldOrder.Phase.UNSENT);
-            route(host, host.route.onMessageHeld(host.clock));
+            route(host, host.route.onMessageHeld());
             leave(index, sender);
         } else if (sender.seenTarget == ModelThread.HELD) {
             sender.seenTarget = host.target;
@@ -201,7 +201,7 @@ final class StepRunner {
         switch (item.kind()) {
             case SHARD_LOCATED -> owned(host, from, item);
             case DRAIN_SHARD -> route(host, host.route.onDrainRequest(world.id(from), item.a(), item.b()));
-            case SHARD_RELEASED -> route(host, host.route.onShardReleased(world.id(from), item.a(), host.clock));
+            case SHARD_RELEASED -> route(host, host.route.onShardReleased(world.id(from), item.a()));
             default -> throw new AssertionError("an owner actor does not say " + item);
         }
     }
@@ -230,7 +230,7 @@ final class StepRunner {
             owners.carryOut(host, host.ownership.onMemberRemoved(world.id(node), 0));
         }
         if (world.fault != Fault.KEEPS_ROUTES_TO_REMOVED_MEMBERS) {
-            route(host, host.route.onMemberRemoved(world.id(node), host.clock));
+            route(host, host.route.onMemberRemoved(world.id(node)));
         }
     }
 
@@ -243,7 +243,7 @@ final class StepRunner {
         StepRunner runner = new StepRunner(world);
         for (ModelNode other : world.hosts) {
             if (other != host) {
-                runner.route(other, other.route.onMemberRemoved(left, other.clock));
+                runner.route(other, other.route.onMemberRemoved(left));
                 if (other.ownership != null) {
                     runner.owners.carryOut(other, other.ownership.onMemberRemoved(left, 0));
                 }
@@ -272,7 +272,8 @@ final class StepRunner {
             throw new Violation("what node " + host.index + " holds is never delivered");
         }
         host.clock += DataPlaneModel.RETRY;
-        route(host, host.route.tick(host.clock));
+        List<RouteOutput> outputs = host.route.tick(host.clock);
+        route(host, outputs.isEmpty() ? host.route.repeatLocate() : outputs);
     }
 
     private void route(ModelNode host, List<RouteOutput> outputs) {

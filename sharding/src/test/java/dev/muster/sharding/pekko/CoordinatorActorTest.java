@@ -10,9 +10,13 @@ import dev.muster.sharding.ShardingSettings;
 import dev.muster.sharding.cluster.placement.ConsistentHashAllocation;
 import dev.muster.sharding.cluster.placement.ShardBalancing;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.Props;
@@ -48,6 +52,7 @@ import scala.Option;
 @Tag("extended")
 class CoordinatorActorTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final Object ALL_FORGOTTEN = new ShardCoordinator$Internal$BeginHandOffAck("0,1,2,3");
 
     private final ActorSystem system = ActorSystem.create(
             "muster",
@@ -55,6 +60,7 @@ class CoordinatorActorTest {
                     .withFallback(ConfigFactory.load("sharding-test")));
     private final TestKit store = new TestKit(system);
     private final TestKit region = new TestKit(system);
+    private final Queue<String> moved = new ConcurrentLinkedQueue<>();
     private ActorRef coordinator;
     private Replicator.Update<LWWRegister<ShardCoordinator$Internal$State>> batch;
 
@@ -154,15 +160,19 @@ class CoordinatorActorTest {
         succeed(batch);
         register(other);
         coordinator.tell(new ShardCoordinator$Internal$GracefulShutdownReq(region.getRef()), region.getRef());
-        String shard = next(other, ShardCoordinator$Internal$BeginHandOff.class).shard();
+        next(other, ShardCoordinator$Internal$BeginHandOff.class);
         ActorRef handOff = other.getLastSender();
 
         system.stop(region.getRef());
         succeed(nextWrite());
-        handOff.tell(new ShardCoordinator$Internal$BeginHandOffAck(shard), other.getRef());
-        succeed(nextWrite());
+        handOff.tell(ALL_FORGOTTEN, other.getRef());
 
-        assertThat(announcedTo(other)).containsExactly(shard);
+        List<String> announced = new ArrayList<>();
+        while (announced.size() < 4) {
+            succeed(nextWrite());
+            announced.addAll(announcedTo(other));
+        }
+        assertThat(announced).containsExactlyInAnyOrder("0", "1", "2", "3");
     }
 
     @Test
@@ -176,14 +186,28 @@ class CoordinatorActorTest {
         Object stop = new ShardCoordinator$Internal$HandOff(begin.shard());
 
         other.fishForMessage(PATIENCE, "the repeated " + begin, begin::equals);
-        handOff.tell(new ShardCoordinator$Internal$BeginHandOffAck(begin.shard()), other.getRef());
-        handOff.tell(new ShardCoordinator$Internal$BeginHandOffAck(begin.shard()), region.getRef());
+        handOff.tell(ALL_FORGOTTEN, other.getRef());
+        handOff.tell(ALL_FORGOTTEN, region.getRef());
         region.fishForMessage(PATIENCE, stop.toString(), stop::equals);
         region.fishForMessage(PATIENCE, "the repeated " + stop, stop::equals);
         handOff.tell(new ShardCoordinator$Internal$ShardStopped(begin.shard()), region.getRef());
         succeed(nextWrite());
 
         assertThat(announcedTo(other)).containsExactly(begin.shard());
+        await().atMost(PATIENCE).until(() -> List.copyOf(moved).equals(List.of(begin.shard())));
+    }
+
+    /** Gives each region Pekko's messages, as its node would. */
+    private final class LocalNodes implements RegionNodes {
+        @Override
+        public void forgetHomes(ActorRef recipient, List<String> shards, ActorRef replyTo) {
+            shards.forEach(shard -> recipient.tell(new ShardCoordinator$Internal$BeginHandOff(shard), replyTo));
+        }
+
+        @Override
+        public void announceMoved(Collection<ActorRef> regions, List<String> shards) {
+            moved.addAll(shards);
+        }
     }
 
     private Replicator.Get<?> start() {
@@ -198,7 +222,8 @@ class CoordinatorActorTest {
         ActorRef replicator = store.getRef();
         coordinator = system.actorOf(Props.create(
                 CoordinatorActor.class,
-                () -> new CoordinatorActor("Door", settings, allocation, replicator, 5, Option.empty())));
+                () -> new CoordinatorActor(
+                        "Door", settings, allocation, new LocalNodes(), replicator, 5, Option.empty())));
         return store.expectMsgClass(Replicator.Get.class);
     }
 

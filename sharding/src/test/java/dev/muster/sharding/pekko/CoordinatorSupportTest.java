@@ -32,7 +32,7 @@ class CoordinatorSupportTest {
     @CsvSource({
         "an overridden method, shutdownShards, DDataShardCoordinator.shutdownShards",
         "an inherited method, regionTerminationInProgress, CoordinatorActor.regionTerminationInProgress",
-        "a method of the worker, stoppingShard, RebalanceWorker.stoppingShard",
+        "a message of the worker, BeginHandOffAck, BeginHandOffAck",
         "a method of a message, entityId, AddShard.entityId",
         "a message class, Internal$ShardHomes, Internal$ShardHomes",
         "a new abstract method, shardStoreProps, implementation of shardStoreProp_",

@@ -329,8 +329,9 @@ public final class NodeLeave {
         }
     }
 
+    /** The region repeats a lost request itself, but stops by force unless the request is renewed. */
     private void repeatHandOffRequests(long nowNanos, List<Output> outputs) {
-        if (nowNanos - requestedNanos >= deadlines.repeat().toNanos()) {
+        if (nowNanos - requestedNanos >= deadlines.step().toNanos()) {
             requestedNanos = nowNanos;
             requested.stream()
                     .filter(type -> !released.contains(type))
@@ -458,7 +459,8 @@ public final class NodeLeave {
         LeaveStatus previous = reported.put(peer, status);
         if (!status.equals(previous)) {
             boolean isNewStage = previous == null || previous.stage() != status.stage();
-            outputs.add(new Output.Report(peer, status, isNewStage));
+            // No step waits for a confirmation that this node is finishing.
+            outputs.add(new Output.Report(peer, status, isNewStage && status.stage() != Stage.FINISHING));
         }
     }
 

@@ -125,7 +125,7 @@ public final class OwnershipEpoch {
         isLeaving = true;
     }
 
-    /** Handles a request for the shard's owner. During a hand-off there is no reply, and the requester retries. */
+    /** Handles a request for the shard's owner. During a hand-off there is no reply, and the requester repeats it. */
     public List<OwnershipOutput> onLocateRequest(NodeId from, long attempt) {
         if (!hasLease) {
             locatesBeforeLease.put(from, attempt);
@@ -155,7 +155,8 @@ public final class OwnershipEpoch {
         deadlineNanos = nowNanos + timeouts.prepareNanos();
         senders.retainAll(members);
         senders.forEach(node -> unflushedStreams.put(node, (1 << streamCount) - 1));
-        List<OwnershipOutput> outputs = requestDrains();
+        List<OwnershipOutput> outputs = new ArrayList<>();
+        senders.forEach(node -> outputs.add(new OwnershipOutput.Drain(node, epoch, round)));
         quiesceIfFlushed(nowNanos, outputs);
         return outputs;
     }
@@ -173,11 +174,11 @@ public final class OwnershipEpoch {
                         .toList();
     }
 
-    /** Requests a drain from each sender that has not flushed. It can be repeated, because a request may be lost. */
-    public List<OwnershipOutput> requestDrains() {
-        List<OwnershipOutput> outputs = new ArrayList<>();
-        unflushedStreams.keySet().forEach(node -> outputs.add(new OwnershipOutput.Drain(node, epoch, round)));
-        return outputs;
+    /** Repeats the drain request to a sender that has not flushed, because the request may have been lost. */
+    public List<OwnershipOutput> repeatDrain(NodeId sender) {
+        return unflushedStreams.containsKey(sender)
+                ? List.of(new OwnershipOutput.Drain(sender, epoch, round))
+                : List.of();
     }
 
     /** Handles a flush marker, which arrives behind all messages that the node sent to the shard on that stream. */

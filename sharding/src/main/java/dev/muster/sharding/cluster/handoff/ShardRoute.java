@@ -5,6 +5,7 @@ import dev.muster.membership.retry.Backoff;
 import dev.muster.membership.wire.Pure;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * IDLE --------------&gt; LOCATING --------&gt; OPEN ---------------&gt; DRAINING ------------------&gt; FLUSHED
  *  ^       Locate       |   ^     Open      |        Close          |           Flush           |
  *  |                    +---+               | removed, released:    | removed,                  | removed, released,
- *  |              retry: Locate             v Close                 v released                  v timeout
+ *  |              repeat: Locate            v Close                 v released                  v timeout
  *  +------------------------------- IDLE, or LOCATING if messages are held (Locate) &lt;-----------+
  * </pre>
  *
@@ -30,10 +31,11 @@ import org.jspecify.annotations.Nullable;
  *       {@code ShardReleased} ends the wait immediately; the timeout covers an abandoned hand-off.
  * </ul>
  *
- * <p>Pekko's local region forwards locate requests to a former owner until it is notified of the change, and that
- * moment is not observable. Locate requests are therefore retried with exponential backoff.
+ * <p>A locate request is lost if it reaches a former owner, whose successor is then announced, or with a connection. Both
+ * repeat it at once, and otherwise only the slow timer of its region does. If the router has to refuse the reply, the
+ * next request follows after a backoff.
  *
- * <p>A retry keeps its attempt number. Otherwise no reply would ever match once the round trip exceeded the backoff. A
+ * <p>A repetition keeps its attempt number. Otherwise no reply would ever match once the round trip exceeded the timer. A
  * new lookup gets a new number, so a stale reply cannot open the route. Only a drain waits for senders: if the owner
  * was removed or stopped without preparation, messages in flight are lost either way.
  *
@@ -47,7 +49,7 @@ public final class ShardRoute {
      */
     private static final int MAX_REMOVED_NODES = 64;
 
-    /** The first backoff of a locate request is the maximum backoff divided by this number. */
+    /** The first backoff after a refused reply is the maximum backoff divided by this number. */
     private static final int INITIAL_BACKOFF_DIVISOR = 16;
 
     private enum State {
@@ -65,7 +67,8 @@ public final class ShardRoute {
     private long attempt;
     private long gracePeriodId;
     private long waitStartNanos;
-    private int locateCount;
+    private int refusals;
+    private boolean isRefused;
     private @Nullable NodeId owner;
     private long epoch;
     private long round;
@@ -73,7 +76,7 @@ public final class ShardRoute {
     /**
      * Creates an idle route, which holds messages.
      *
-     * @param retryNanos the maximum backoff between locate requests, and the time that a flushed route waits for the
+     * @param retryNanos the maximum backoff after a refused reply, and the time that a flushed route waits for the
      *     shard's release
      */
     public ShardRoute(long retryNanos) {
@@ -83,12 +86,12 @@ public final class ShardRoute {
         this.backoff = new Backoff(Math.max(1, retryNanos / INITIAL_BACKOFF_DIVISOR), retryNanos);
     }
 
-    public List<RouteOutput> onMessageHeld(long nowNanos) {
+    public List<RouteOutput> onMessageHeld() {
         if (state == State.OPEN) {
             throw new IllegalStateException("A message was held although the route to " + owner + " is open");
         }
         hasHeldMessages = true;
-        return state == State.IDLE ? startLocating(nowNanos) : List.of();
+        return state == State.IDLE ? startLocating() : List.of();
     }
 
     /** Called when all held messages have expired or failed before the route opened. */
@@ -136,46 +139,73 @@ public final class ShardRoute {
     }
 
     /** Called when the owner has stopped the shard, with or without a prepared hand-off. */
-    public List<RouteOutput> onShardReleased(NodeId from, long releasedEpoch, long nowNanos) {
-        return isCurrentOwner(from, releasedEpoch) ? forgetOwner(nowNanos) : retryLocate(nowNanos, 1);
+    public List<RouteOutput> onShardReleased(NodeId from, long releasedEpoch) {
+        return isCurrentOwner(from, releasedEpoch) ? forgetOwner() : repeatLocate();
     }
 
     /** Called when a request is handed back. If the route to its owner is still open, the drain request was lost. */
-    public List<RouteOutput> onHandedBack(NodeId from, long stoppedEpoch, long nowNanos) {
-        return state == State.OPEN && isCurrentOwner(from, stoppedEpoch) ? forgetOwner(nowNanos) : List.of();
-    }
-
-    /** Called when a wait has ended, because of which a reply to the locate request may have been ignored. */
-    public List<RouteOutput> onWaitEnded(long nowNanos) {
-        return retryLocate(nowNanos, 1);
+    public List<RouteOutput> onHandedBack(NodeId from, long stoppedEpoch) {
+        return state == State.OPEN && isCurrentOwner(from, stoppedEpoch) ? forgetOwner() : List.of();
     }
 
     /** Called when a member is removed. It will not reply, release the shard or deliver what was sent to it. */
-    public List<RouteOutput> onMemberRemoved(NodeId node, long nowNanos) {
+    public List<RouteOutput> onMemberRemoved(NodeId node) {
         removedNodes.addLast(node);
         if (removedNodes.size() > MAX_REMOVED_NODES) {
             removedNodes.removeFirst();
         }
-        return node.equals(owner) ? forgetOwner(nowNanos) : retryLocate(nowNanos, 1);
+        return node.equals(owner) ? forgetOwner() : repeatLocate();
+    }
+
+    /** Called when the shard has a new home, or messages of a node were lost, which may include its release. */
+    public List<RouteOutput> onLoss(Predicate<NodeId> isAffected) {
+        return state == State.FLUSHED && isAffected.test(requireOwner()) ? forgetOwner() : repeatLocate();
+    }
+
+    /** Called when a locate request could not be sent, or the router could not use its reply. */
+    public void onLocateRefused(long refusedAttempt, long nowNanos) {
+        if (state == State.LOCATING && refusedAttempt == attempt && !isRefused) {
+            isRefused = true;
+            refusals++;
+            waitStartNanos = nowNanos;
+        }
+    }
+
+    /** Repeats the pending locate request. If nothing is held anymore, the next message begins a new lookup instead. */
+    public List<RouteOutput> repeatLocate() {
+        if (state != State.LOCATING) {
+            return List.of();
+        }
+        isRefused = false;
+        if (!hasHeldMessages) {
+            moveTo(State.IDLE);
+            return List.of();
+        }
+        return List.of(new RouteOutput.Locate(attempt));
+    }
+
+    /** Returns the attempt number of the unanswered locate request, or 0. */
+    public long unansweredAttempt() {
+        return state == State.LOCATING && !isRefused ? attempt : 0;
     }
 
     public List<RouteOutput> tick(long nowNanos) {
-        long waitNanos = state == State.FLUSHED ? backoff.maxNanos() : backoff.delayNanos(locateCount);
-        if (nowNanos - waitStartNanos < waitNanos) {
-            return List.of();
+        long waitedNanos = nowNanos - waitStartNanos;
+        if (state == State.FLUSHED && waitedNanos >= backoff.maxNanos()) {
+            return forgetOwner();
         }
-        return state == State.FLUSHED ? forgetOwner(nowNanos) : retryLocate(nowNanos, locateCount + 1);
+        return isRefused && waitedNanos >= backoff.delayNanos(refusals) ? repeatLocate() : List.of();
     }
 
     /** A {@link RouteOutput.Close} is needed only if the route was open. */
-    private List<RouteOutput> forgetOwner(long nowNanos) {
+    private List<RouteOutput> forgetOwner() {
         boolean wasOpen = state == State.OPEN;
         owner = null;
         moveTo(State.IDLE);
         if (wasOpen) {
             return closeRoute();
         }
-        return hasHeldMessages ? startLocating(nowNanos) : List.of();
+        return hasHeldMessages ? startLocating() : List.of();
     }
 
     private List<RouteOutput> closeRoute() {
@@ -183,24 +213,11 @@ public final class ShardRoute {
         return List.of(new RouteOutput.Close(gracePeriodId));
     }
 
-    private List<RouteOutput> startLocating(long nowNanos) {
+    private List<RouteOutput> startLocating() {
         moveTo(State.LOCATING);
         attempt++;
-        waitStartNanos = nowNanos;
-        locateCount = 1;
-        return List.of(new RouteOutput.Locate(attempt));
-    }
-
-    /**
-     * Repeats the pending locate request. Its recipient may have ignored it during a hand-off, or may have been
-     * removed.
-     */
-    private List<RouteOutput> retryLocate(long nowNanos, int nextLocateCount) {
-        if (state != State.LOCATING || !hasHeldMessages) {
-            return List.of();
-        }
-        waitStartNanos = nowNanos;
-        locateCount = nextLocateCount;
+        refusals = 0;
+        isRefused = false;
         return List.of(new RouteOutput.Locate(attempt));
     }
 

@@ -22,7 +22,7 @@ public interface ClusterAccess {
     /** Returns false if this node has been downed, or has never joined. */
     boolean isMember();
 
-    /** Sends an actor the events of members that are up, downed or removed, beginning with the current members. */
+    /** Sends an actor the events of members that are up, downed or removed, beginning with the current members, and those of lost messages. */
     void subscribe(ActorRef subscriber);
 
     void unsubscribe(ActorRef subscriber);

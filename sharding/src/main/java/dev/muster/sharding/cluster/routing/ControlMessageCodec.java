@@ -7,14 +7,18 @@ import dev.muster.membership.wire.MalformedFrameException;
 import dev.muster.sharding.cluster.placement.LoadReport;
 import dev.muster.sharding.cluster.placement.ShardId;
 import dev.muster.sharding.cluster.routing.ControlMessage.DrainShard;
+import dev.muster.sharding.cluster.routing.ControlMessage.ForgetHomes;
 import dev.muster.sharding.cluster.routing.ControlMessage.HandOffPrepared;
 import dev.muster.sharding.cluster.routing.ControlMessage.HandOffWithdrawn;
 import dev.muster.sharding.cluster.routing.ControlMessage.LoadReported;
 import dev.muster.sharding.cluster.routing.ControlMessage.LocateShard;
+import dev.muster.sharding.cluster.routing.ControlMessage.OwnerNotice;
+import dev.muster.sharding.cluster.routing.ControlMessage.OwnerNotices;
 import dev.muster.sharding.cluster.routing.ControlMessage.PrepareHandOff;
 import dev.muster.sharding.cluster.routing.ControlMessage.QueryLoad;
 import dev.muster.sharding.cluster.routing.ControlMessage.ShardLocated;
 import dev.muster.sharding.cluster.routing.ControlMessage.ShardReleased;
+import dev.muster.sharding.cluster.routing.ControlMessage.ShardsMoved;
 import java.util.List;
 
 /** Encodes and decodes {@link ControlMessage}s. */
@@ -37,12 +41,18 @@ final class ControlMessageCodec {
             return "OC";
         } else if (control instanceof ShardReleased) {
             return "OR";
+        } else if (control instanceof OwnerNotices) {
+            return "ON";
         } else if (control instanceof PrepareHandOff) {
             return "HP";
         } else if (control instanceof HandOffPrepared) {
             return "HD";
         } else if (control instanceof HandOffWithdrawn) {
             return "HW";
+        } else if (control instanceof ForgetHomes) {
+            return "HF";
+        } else if (control instanceof ShardsMoved) {
+            return "HM";
         } else if (control instanceof QueryLoad) {
             return "LQ";
         } else if (control instanceof LoadReported) {
@@ -67,12 +77,19 @@ final class ControlMessageCodec {
                     .writeVarint(drain.round());
         } else if (control instanceof ShardReleased released) {
             out.writeVarint(released.shard()).writeNode(released.owner()).writeVarint(released.epoch());
+        } else if (control instanceof OwnerNotices group) {
+            out.writeVarint(group.notices().size());
+            group.notices().forEach(notice -> write(notice, out.writeVarint(notice instanceof DrainShard ? 1 : 0)));
         } else if (control instanceof PrepareHandOff prepare) {
             writeShards(prepare.shards(), out).writeVarint(prepare.round());
         } else if (control instanceof HandOffPrepared prepared) {
             writeShards(prepared.shards(), out).writeVarint(prepared.round());
         } else if (control instanceof HandOffWithdrawn withdrawn) {
             writeShards(withdrawn.shards(), out).writeVarint(withdrawn.round());
+        } else if (control instanceof ForgetHomes forget) {
+            writeShards(forget.shards(), out);
+        } else if (control instanceof ShardsMoved moved) {
+            writeShards(moved.shards(), out);
         } else if (control instanceof LoadReported reported) {
             writeReport(reported.report(), out);
         } else if (!(control instanceof QueryLoad)) {
@@ -89,13 +106,22 @@ final class ControlMessageCodec {
             case "OC" ->
                 new DrainShard(type, WireFields.readShard(in), in.readNode(), in.readVarint(), in.readVarint());
             case "OR" -> new ShardReleased(type, WireFields.readShard(in), in.readNode(), in.readVarint());
+            case "ON" ->
+                new OwnerNotices(
+                        type, WireFields.readList(in, OwnerNotices.MAX_NOTICES, 2, ControlMessageCodec::readNotice));
             case "HP" -> new PrepareHandOff(type, readShards(in), in.readVarint());
             case "HD" -> new HandOffPrepared(type, readShards(in), in.readVarint());
             case "HW" -> new HandOffWithdrawn(type, readShards(in), in.readVarint());
+            case "HF" -> new ForgetHomes(type, readShards(in));
+            case "HM" -> new ShardsMoved(type, readShards(in));
             case "LQ" -> new QueryLoad(type);
             case "LR" -> new LoadReported(type, readReport(in));
             default -> throw new MalformedFrameException("unknown kind");
         };
+    }
+
+    private static OwnerNotice readNotice(FrameReader in) {
+        return (OwnerNotice) read(in, in.readVarintAtMost(1) == 1 ? "OC" : "OR");
     }
 
     private static void writeReport(LoadReport report, FrameWriter out) {

@@ -57,7 +57,7 @@ public final class EntityRegion implements EntityGateway {
     private static final FiniteDuration REGION_STATS_TIMEOUT = FiniteDuration.apply(2, TimeUnit.SECONDS);
     private static final Duration STATS_QUERY_TIMEOUT = Duration.ofSeconds(3);
 
-    /** Just above the first backoff of a locate request, so that its retry is due at the timer's first run. */
+    /** Just above the first backoff after a refused locate reply, so that the retry is due at the timer's first run. */
     private static final Duration LOCATE_RETRY_INTERVAL = Duration.ofMillis(65);
 
     private static final int MAX_UNANSWERED_REPORTED = 128;
@@ -75,6 +75,7 @@ public final class EntityRegion implements EntityGateway {
     private final AtomicInteger routeWatchers = new AtomicInteger();
 
     private final HotKeysTracker hotKeys;
+    private final NoticeBatcher notices;
     private final CompletableFuture<ActorRef> pekkoRegion = new CompletableFuture<>();
     private final AtomicReference<@Nullable CompletableFuture<Map<String, ShardLocation>>> pendingLocationQuery =
             new AtomicReference<>();
@@ -103,6 +104,7 @@ public final class EntityRegion implements EntityGateway {
                 node.self().address(),
                 DeclaredQueries.of(node.system()).namesOf(typeContext.typeName()));
         this.placement = node.placementOf(typeContext.typeName());
+        this.notices = new NoticeBatcher(node);
         this.hotKeys = new HotKeysTracker(settings.shards());
         this.heldMessageCounts = new HeldMessages.Counts(typeContext.settings().heldMessages());
         this.locateRetryTimer = new OnDemandTimer(
@@ -170,6 +172,10 @@ public final class EntityRegion implements EntityGateway {
     /** Describes the condition of {@link #hasNoHost}, as a clause for an error message. */
     String describeNoHost() {
         return "no member hosts " + typeContext.typeName() + ", and this node only calls it";
+    }
+
+    NoticeBatcher notices() {
+        return notices;
     }
 
     ShardingNode node() {
@@ -283,7 +289,7 @@ public final class EntityRegion implements EntityGateway {
         return heldMessageCount() > 0 || routeWatchers.get() > 0;
     }
 
-    /** Repeats the locate requests that are due. */
+    /** Ends the waits of routes that are over. */
     private void retryLocateRequests() {
         if (isLocating()) {
             long nowNanos = node.nanoTime();

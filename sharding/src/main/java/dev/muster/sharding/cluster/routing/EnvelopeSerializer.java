@@ -75,8 +75,8 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
             return "L";
         } else if (message instanceof WakeupEntries) {
             return "W";
-        } else if (message instanceof StreamBatch) {
-            return "B";
+        } else if (message instanceof StreamBatch batch) {
+            return batch.credit() == null ? "B" : "BC";
         } else if (message instanceof StreamCredit) {
             return "C";
         } else if (message instanceof StoreAccessReport) {
@@ -187,7 +187,8 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
         }
         Extensions.read(in, 0);
         return switch (manifest) {
-            case "B" -> StreamFrameCodec.readBatch(in);
+            case "B" -> StreamFrameCodec.readBatch(in, false);
+            case "BC" -> StreamFrameCodec.readBatch(in, true);
             case "C" -> StreamFrameCodec.readCredit(in);
             case "SA" -> new StoreAccessReport(WireFields.readNames(in));
             case "US" ->

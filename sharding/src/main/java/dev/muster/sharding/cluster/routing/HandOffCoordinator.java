@@ -3,6 +3,7 @@ package dev.muster.sharding.cluster.routing;
 import dev.muster.entities.lifecycle.HandOffDeadlines;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.marker.GuardedBy;
+import dev.muster.membership.retry.Repeats;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.sharding.cluster.placement.ShardId;
 import dev.muster.sharding.cluster.routing.ControlMessage.HandOffPrepared;
@@ -20,6 +21,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +33,7 @@ final class HandOffCoordinator {
     private final HandOffDeadlines deadlines;
     private final String typeName;
     private final Executor afterRoundTimeout;
-    private final Executor afterRepeatInterval;
+    private final IntFunction<Executor> beforeRepetition;
     private final BiConsumer<String, PrepareHandOff> sendToOwner;
 
     @GuardedBy("this")
@@ -80,7 +83,7 @@ final class HandOffCoordinator {
         this.typeName = typeName;
         this.deadlines = deadlines;
         this.afterRoundTimeout = threads.delayed(roundTimeout(deadlines), executor);
-        this.afterRepeatInterval = threads.delayed(deadlines.repeat(), executor);
+        this.beforeRepetition = number -> threads.delayed(Repeats.BACKOFF.delay(number), executor);
         this.sendToOwner = sendToOwner;
     }
 
@@ -101,27 +104,37 @@ final class HandOffCoordinator {
         }
         Round started = new Round(++round, Map.copyOf(byOwner));
         currentRound = started;
-        requestPendingShards(started);
+        requestAndRepeat(started, 1);
         afterRoundTimeout.execute(() -> finishRound(started));
         return started.done;
     }
 
-    /** Sends and repeats the requests, but not after the owners' timeout, when they would start over. */
-    private synchronized void requestPendingShards(Round round) {
+    private void requestAndRepeat(Round round, int nextRepetition) {
+        if (requestPendingShards(round, address -> true)) {
+            beforeRepetition.apply(nextRepetition).execute(() -> requestAndRepeat(round, nextRepetition + 1));
+        }
+    }
+
+    void onMessagesLost(NodeId peer) {
+        updateRound(round -> requestPendingShards(round, peer.address()::equals));
+    }
+
+    /** Sends the requests and returns true, but not after the owners' timeout, when they would start over. */
+    private synchronized boolean requestPendingShards(Round round, Predicate<String> isSelected) {
         if (currentRound != round
                 || System.nanoTime() - round.startNanos >= deadlines.prepare().toNanos()) {
-            return;
+            return false;
         }
         round.byOwner.forEach((address, shards) -> {
             List<Integer> pending = shards.stream()
                     .filter(round.pending::contains)
                     .map(ShardId::number)
                     .toList();
-            if (!pending.isEmpty()) {
+            if (!pending.isEmpty() && isSelected.test(address)) {
                 sendToOwner.accept(address, new PrepareHandOff(typeName, pending, round.number));
             }
         });
-        afterRepeatInterval.execute(() -> requestPendingShards(round));
+        return true;
     }
 
     void onPrepared(HandOffPrepared message) {

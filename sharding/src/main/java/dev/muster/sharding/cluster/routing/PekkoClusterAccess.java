@@ -1,6 +1,7 @@
 package dev.muster.sharding.cluster.routing;
 
 import dev.muster.membership.NodeLease;
+import dev.muster.membership.connection.MessagesLost;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.sharding.ShardingSettings;
 import dev.muster.sharding.cluster.transport.StreamTransport;
@@ -61,11 +62,13 @@ final class PekkoClusterAccess implements ClusterAccess {
                 ClusterEvent.MemberUp.class,
                 ClusterEvent.MemberDowned.class,
                 ClusterEvent.MemberRemoved.class);
+        system.eventStream().subscribe(subscriber, MessagesLost.class);
     }
 
     @Override
     public void unsubscribe(ActorRef subscriber) {
         cluster.unsubscribe(subscriber);
+        system.eventStream().unsubscribe(subscriber);
     }
 
     @Override

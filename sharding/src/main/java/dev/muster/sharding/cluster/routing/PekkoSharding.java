@@ -77,7 +77,8 @@ final class PekkoSharding {
                         allocation,
                         ShardOwnerActor.Signal.STOP);
         ActorRef started = CoordinatorSupport.of(system).isAvailable()
-                ? CoordinatorSingleton.startWithRegion(region, system, typeName, pekkoSettings, allocation)
+                ? CoordinatorSingleton.startWithRegion(
+                        region, system, typeName, pekkoSettings, allocation, new RegionMessenger(node, typeName))
                 : region.get();
         reserveTypeKey(system, typeName);
         return started;

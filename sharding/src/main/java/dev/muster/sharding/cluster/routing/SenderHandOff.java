@@ -9,7 +9,6 @@ import dev.muster.sharding.cluster.transport.OutboundStreams;
 import dev.muster.sharding.cluster.transport.StreamItem;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,9 +36,6 @@ import org.jspecify.annotations.Nullable;
  * QueueHandBack}. It announces that in the same way, and all members confirm it.
  */
 final class SenderHandOff {
-    private static final Comparator<ShardRouter> BY_NAME =
-            Comparator.comparing(ShardRouter::typeName).thenComparing(ShardRouter::shard);
-
     private final ShardingNode node;
     private final AtomicInteger unfinishedCount = new AtomicInteger();
 
@@ -59,7 +55,7 @@ final class SenderHandOff {
         private final Set<NodeId> waitingMembers;
 
         @GuardedBy("this")
-        private final Set<ShardRouter> undelivered = new TreeSet<>(BY_NAME);
+        private final Set<ShardRouter> undelivered = new TreeSet<>(ShardRouter.BY_NAME);
 
         Departure(ShardRouter stopped, Wait wait, Collection<ShardRouter> recipients) {
             this.stopped = stopped;
@@ -168,7 +164,7 @@ final class SenderHandOff {
     private CompletableFuture<?> departAsSender(ShardRouter stopped, long epoch, List<ShardRouter> used) {
         Source source = stopped.asSource();
         Map<Wait, List<ShardRouter>> earlier = findWaits(wait -> wait.source() == null || source.equals(wait.source()));
-        Set<ShardRouter> recipients = new TreeSet<>(BY_NAME);
+        Set<ShardRouter> recipients = new TreeSet<>(ShardRouter.BY_NAME);
         recipients.addAll(used);
         earlier.values().forEach(recipients::addAll);
         recipients.removeIf(router -> !node.gracefulLeave().canDeliverTo(router.region())

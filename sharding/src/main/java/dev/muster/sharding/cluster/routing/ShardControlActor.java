@@ -1,15 +1,22 @@
 package dev.muster.sharding.cluster.routing;
 
+import dev.muster.membership.connection.MessagesLost;
+import dev.muster.sharding.cluster.placement.ConsistentHashAllocation;
 import dev.muster.sharding.cluster.routing.ControlMessage.DrainShard;
+import dev.muster.sharding.cluster.routing.ControlMessage.ForgetHomes;
 import dev.muster.sharding.cluster.routing.ControlMessage.HandOffPrepared;
 import dev.muster.sharding.cluster.routing.ControlMessage.HandOffWithdrawn;
 import dev.muster.sharding.cluster.routing.ControlMessage.LoadReported;
 import dev.muster.sharding.cluster.routing.ControlMessage.LocateShard;
+import dev.muster.sharding.cluster.routing.ControlMessage.OwnerNotice;
+import dev.muster.sharding.cluster.routing.ControlMessage.OwnerNotices;
 import dev.muster.sharding.cluster.routing.ControlMessage.PrepareHandOff;
 import dev.muster.sharding.cluster.routing.ControlMessage.QueryLoad;
 import dev.muster.sharding.cluster.routing.ControlMessage.ShardLocated;
 import dev.muster.sharding.cluster.routing.ControlMessage.ShardReleased;
+import dev.muster.sharding.cluster.routing.ControlMessage.ShardsMoved;
 import dev.muster.sharding.cluster.transport.StreamTransport;
+import dev.muster.sharding.pekko.ShardHomes;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -89,15 +96,15 @@ final class ShardControlActor extends AbstractActorWithTimers {
                     pendingRemovals--;
                     openRoutes();
                 })
-                .match(
-                        DrainShard.class,
-                        drain -> node.router(drain.type(), drain.shard())
-                                .ifPresent(router -> router.onDrainRequest(drain)))
-                .match(
-                        ShardReleased.class,
-                        released -> node.router(released.type(), released.shard())
-                                .ifPresent(router -> router.onShardReleased(released)))
+                .match(OwnerNotices.class, group -> group.notices().forEach(this::onNotice))
+                .match(OwnerNotice.class, this::onNotice)
                 .match(LocateShard.class, node::forwardLocateRequest)
+                .match(ForgetHomes.class, this::forgetHomes)
+                .match(ShardsMoved.class, this::onShardsMoved)
+                .match(
+                        MessagesLost.class,
+                        lost -> node.memberAt(ConsistentHashAllocation.hostAndPort(lost.peer()))
+                                .ifPresent(node::onMessagesLost))
                 .match(QueryLoad.class, this::reportLoad)
                 .match(LoadReported.class, this::onLoadReported)
                 .match(PrepareHandOff.class, this::onPrepareHandOff)
@@ -128,6 +135,24 @@ final class ShardControlActor extends AbstractActorWithTimers {
             locations.forEach(located ->
                     node.router(located.type(), located.shard()).ifPresent(router -> router.onShardLocated(located)));
         }
+    }
+
+    private void onNotice(OwnerNotice notice) {
+        if (notice instanceof DrainShard drain) {
+            node.router(drain.type(), drain.shard()).ifPresent(router -> router.onDrainRequest(drain));
+        } else if (notice instanceof ShardReleased released) {
+            node.router(released.type(), released.shard()).ifPresent(router -> router.onShardReleased(released));
+        }
+    }
+
+    private void forgetHomes(ForgetHomes request) {
+        List<String> shards = request.shards().stream().map(String::valueOf).toList();
+        ShardHomes.forget(node.system(), request.type(), shards, getSender());
+    }
+
+    private void onShardsMoved(ShardsMoved moved) {
+        moved.shards()
+                .forEach(shard -> node.router(moved.type(), shard).ifPresent(router -> router.onLoss(owner -> true)));
     }
 
     private void reportLoad(QueryLoad query) {

@@ -70,7 +70,6 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
 
     private final ShardStopper stopper;
     private Service service = Service.NOBODY;
-    private int drainRepetitions;
 
     /** Whom the shard serves. Only on a leaving node is that less than everybody. */
     private enum Service {
@@ -91,6 +90,9 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
 
     /** Reports that a sender has received the requests that were handed back to it on one stream. */
     record HandBackConfirmed(NodeId from, int stream) implements NoSerializationVerificationNeeded {}
+
+    /** Repeats the drain request to a sender, unless it has flushed. */
+    record RepeatDrain(NodeId sender) implements NoSerializationVerificationNeeded, DeadLetterSuppression {}
 
     record MemberRemoved(NodeId node) implements NoSerializationVerificationNeeded {}
 
@@ -118,8 +120,6 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         SIBLING_ASK,
         /** The possible next owners wait for the last requests that the shard's entities have sent. */
         NEXT_OWNERS_WAITING,
-        /** The drain requests that have not been answered are due again. */
-        REPEAT,
         TICK
     }
 
@@ -239,7 +239,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
                 .match(StreamFlushed.class, this::onStreamFlushed)
                 .match(MemberRemoved.class, removed -> onMemberRemoved(removed.node()))
                 .matchEquals(Signal.TICK, tick -> applyOutputs(ownership.tick(node.nanoTime())))
-                .matchEquals(Signal.REPEAT, repeat -> repeatDrainRequests())
+                .match(RepeatDrain.class, repeat -> repeatDrainRequest(repeat.sender()))
                 .match(Start.class, start -> {})
                 .matchEquals(Signal.STOP, stop -> stopper.onStopRequested())
                 .matchEquals(Signal.SHUT_OUT_STAYERS, signal -> shutOutStayers())
@@ -367,7 +367,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     public void onDrain(OwnershipOutput.Drain output) {
         DrainShard request =
                 new DrainShard(typeName, router.shard().number(), node.self(), output.epoch(), output.round());
-        node.controlActorOf(output.to()).tell(request, getSelf());
+        region.notices().send(output.to(), request);
     }
 
     @Override
@@ -401,25 +401,16 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     @Override
     public void onReleased(OwnershipOutput.Released output) {
         ShardReleased message = new ShardReleased(typeName, router.shard().number(), node.self(), output.epoch());
-        node.controlActorOf(output.to()).tell(message, getSelf());
+        region.notices().send(output.to(), message);
     }
 
-    private void repeatDrainRequests() {
-        drainRepetitions++;
+    private void repeatDrainRequest(NodeId sender) {
         // Without a lease, the flush markers wait at this node, and each repetition would add more.
-        applyOutputs(node.hasLostLease() ? List.of() : ownership.requestDrains());
+        applyOutputs(node.hasLostLease() ? List.of() : ownership.repeatDrain(sender));
     }
 
     private void applyOutputs(List<OwnershipOutput> outputs) {
         outputs.forEach(output -> output.dispatchTo(this));
-        List<NodeId> unflushed = ownership.unflushedSenders();
-        router.setUnflushedSenders(unflushed);
-        if (unflushed.isEmpty()) {
-            drainRepetitions = 0;
-        } else if (!getTimers().isTimerActive(Signal.REPEAT)) {
-            getTimers()
-                    .startSingleTimer(
-                            Signal.REPEAT, Signal.REPEAT, node.deadlines().repeatAfter(drainRepetitions));
-        }
+        router.setUnflushedSenders(ownership.unflushedSenders());
     }
 }

@@ -36,6 +36,7 @@ import dev.muster.sharding.cluster.transport.StreamItem;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -58,6 +59,9 @@ import org.jspecify.annotations.Nullable;
  * inside the gate.
  */
 final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, ShardStopper.Siblings {
+    static final Comparator<ShardRouter> BY_NAME =
+            Comparator.comparing(ShardRouter::typeName).thenComparing(ShardRouter::shard);
+
     private static final long NO_HAND_OFF = Long.MIN_VALUE;
 
     private final EntityRegion region;
@@ -228,7 +232,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
         }
         boolean mayOpenNow = waits.awaitsForwarder() && !others.awaitsForwarder();
         waits = others;
-        updateRoute(() -> mayOpenNow ? route.onWaitEnded(nanoTime()) : List.of());
+        updateRoute(() -> mayOpenNow ? route.repeatLocate() : List.of());
     }
 
     boolean awaitsSenders() {
@@ -287,7 +291,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
             }
         }
         if (!watchers.isEmpty() && target == holdTarget) {
-            applyOutputs(route.onMessageHeld(nanoTime()));
+            applyOutputs(route.onMessageHeld());
         }
     }
 
@@ -458,7 +462,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
     private synchronized void closeLocalRoute() {
         ShardHost current = host;
         if (target == localTarget && current != null) {
-            applyOutputs(route.onShardReleased(region.node().self(), current.epoch(), nanoTime()));
+            applyOutputs(route.onShardReleased(region.node().self(), current.epoch()));
         }
     }
 
@@ -499,7 +503,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
     /** Holds a request that the shard's previous owner has not handled, ahead of those that were never sent. */
     synchronized void takeBack(NodeId formerOwner, long epoch, RequestDelivery delivery) {
         leave.onRequestTakenBack(delivery);
-        applyOutputs(route.onHandedBack(formerOwner, epoch, nanoTime()));
+        applyOutputs(route.onHandedBack(formerOwner, epoch));
         if (target != holdTarget) {
             region.asks().idempotentCalls().renewing(target::deliverHeld).accept(delivery);
             return;
@@ -514,7 +518,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
             heldSinceNanos = nanoTime();
         }
         region.onMessageHeld();
-        applyOutputs(route.onMessageHeld(nanoTime()));
+        applyOutputs(route.onMessageHeld());
     }
 
     /** Holds a request that had not been sent when its node was removed, unless later ones have gone elsewhere. */
@@ -560,6 +564,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
                         || localHost.epoch() != located.epoch()
                         || (region.node().hasLostLease() && heldMessages.tellCount() > 0));
         if (isStale) {
+            route.onLocateRefused(located.attempt(), nanoTime());
             return;
         }
         OutboundStreams last = lastStreams;
@@ -569,6 +574,33 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
                 waits,
                 former -> last != null && last.queuedCount() > 0 && last.hasUnsentFlush(typeName(), shard.number()))) {
             updateRoute(() -> route.onShardLocated(located.attempt(), located.owner(), located.epoch()));
+        } else {
+            route.onLocateRefused(located.attempt(), nanoTime());
+        }
+    }
+
+    /** Called when the shard has a new home, or when messages to or from a node were lost. */
+    void onLoss(Predicate<NodeId> isAffected) {
+        updateRoute(() -> route.onLoss(isAffected));
+    }
+
+    void repeatLocate() {
+        updateRoute(route::repeatLocate);
+    }
+
+    synchronized long unansweredAttempt() {
+        return route.unansweredAttempt();
+    }
+
+    /** Returns the nodes that have not answered the drain request of the shard's owner actor on this node. */
+    List<NodeId> unflushedSenders() {
+        return unflushedSenders;
+    }
+
+    void repeatDrainRequest(NodeId sender) {
+        ShardHost current = host;
+        if (current != null && unflushedSenders.contains(sender)) {
+            current.ownerActor().tell(new ShardOwnerActor.RepeatDrain(sender), ActorRef.noSender());
         }
     }
 
@@ -582,7 +614,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
     }
 
     void onShardReleased(ShardReleased released) {
-        updateRoute(() -> route.onShardReleased(released.owner(), released.epoch(), nanoTime()));
+        updateRoute(() -> route.onShardReleased(released.owner(), released.epoch()));
     }
 
     /** Passes a node's flush marker to the owner actor, if it belongs to the current ownership epoch. */
@@ -599,14 +631,14 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
     }
 
     void onMemberRemoved(NodeId node) {
-        updateRoute(() -> route.onMemberRemoved(node, nanoTime()));
+        updateRoute(() -> route.onMemberRemoved(node));
         ShardHost current = servingOrStoppingHost();
         if (current != null) {
             current.ownerActor().tell(new ShardOwnerActor.MemberRemoved(node), ActorRef.noSender());
         }
     }
 
-    /** Discards held messages whose asks have finished, and retries the locate request if it is due. */
+    /** Discards held messages whose asks have finished, and ends the route's wait if it is over. */
     void tick(long nowNanos) {
         updateRoute(() -> {
             if (heldMessages.isEmpty() && watchers.isEmpty()) {
@@ -650,7 +682,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
                 host = null;
                 unflushedSenders = List.of();
             }
-            return route.onShardReleased(region.node().self(), stopping.epoch(), nanoTime());
+            return route.onShardReleased(region.node().self(), stopping.epoch());
         });
     }
 
@@ -797,6 +829,9 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
 
     void setUnflushedSenders(List<NodeId> senders) {
         unflushedSenders = senders;
+        if (!senders.isEmpty()) {
+            region.node().repeats().onDrainSent(this);
+        }
     }
 
     /** Returns the node that messages currently go to, or null while they are being held. */
@@ -810,10 +845,15 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
     }
 
     @Override
-    public void sendLocateRequest(RouteOutput.Locate output) {
+    public synchronized void sendLocateRequest(RouteOutput.Locate output) {
         LocateShard locate = new LocateShard(
                 typeName(), shard.number(), output.attempt(), region.node().self());
-        region.node().locatorFor(region).tell(locate, ActorRef.noSender());
+        region.node().repeats().onLocateSent(this);
+        region.node()
+                .locatorFor(region)
+                .ifPresentOrElse(
+                        locator -> locator.tell(locate, ActorRef.noSender()),
+                        () -> route.onLocateRefused(output.attempt(), nanoTime()));
     }
 
     @Override

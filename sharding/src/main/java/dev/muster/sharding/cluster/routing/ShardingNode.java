@@ -47,7 +47,6 @@ import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.ExtendedActorSystem;
-import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.cluster.ClusterEvent.CurrentClusterState;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
@@ -60,7 +59,7 @@ import org.slf4j.Logger;
  * to other nodes, and the {@link ShardControlActor}. Thread safe.
  */
 public final class ShardingNode implements TransportHandler, EntityGateway.Directory {
-    /** The maximum interval between a sender's locate requests for a shard. */
+    /** The longest wait of a route after a refused locate reply, or for the release of its shard. */
     static final Duration MAX_LOCATE_BACKOFF = Duration.ofSeconds(1);
     /** The attempt number of a locate request that only starts its shard. */
     static final long START_ONLY = 0;
@@ -96,6 +95,7 @@ public final class ShardingNode implements TransportHandler, EntityGateway.Direc
     private final SenderHandOff senderHandOff;
     private final ActorRef controlActor;
     private final GracefulLeave gracefulLeave;
+    private final ControlRepeats repeats = new ControlRepeats();
     private final RunningShards runningShards = new RunningShards();
     private volatile MemberIndex memberIndex = MemberIndex.EMPTY;
 
@@ -298,16 +298,16 @@ public final class ShardingNode implements TransportHandler, EntityGateway.Direc
      * stops when its type has been handed off, so the node then uses a random other host. A call-only node
      * always does, because its own region would buffer the requests while there is no host, and delay the shutdown.
      */
-    ActorRef locatorFor(EntityRegion region) {
+    Optional<ActorRef> locatorFor(EntityRegion region) {
         String typeName = region.typeContext().typeName();
         LeaveView leave = gracefulLeave.view();
         if (region.isHosting() && leave.keeps(typeName)) {
-            return region.pekkoRegion();
+            return Optional.of(region.pekkoRegion());
         }
         List<NodeId> hosts = leave.successors(typeName, otherAvailableHosts(typeName));
         return hosts.isEmpty()
-                ? Adapter.toClassic(Adapter.toTyped(system).ignoreRef())
-                : controlActorOf(hosts.get(platform.random().nextInt(hosts.size())));
+                ? Optional.empty()
+                : Optional.of(controlActorOf(hosts.get(platform.random().nextInt(hosts.size()))));
     }
 
     /** Returns the other members that host an entity type and are up and reachable. */
@@ -339,8 +339,8 @@ public final class ShardingNode implements TransportHandler, EntityGateway.Direc
 
     /** Starts a shard on the node it is allocated to, by sending a locate request whose reply is ignored. */
     void startShard(EntityRegion region, int shard) {
-        locatorFor(region)
-                .tell(new LocateShard(region.typeContext().typeName(), shard, START_ONLY, self), ActorRef.noSender());
+        LocateShard start = new LocateShard(region.typeContext().typeName(), shard, START_ONLY, self);
+        locatorFor(region).ifPresent(locator -> locator.tell(start, ActorRef.noSender()));
     }
 
     /** Passes a locate request from a leaving or call-only member to Pekko's local region. */
@@ -547,7 +547,24 @@ public final class ShardingNode implements TransportHandler, EntityGateway.Direc
         return memory;
     }
 
+    ControlRepeats repeats() {
+        return repeats;
+    }
+
+    /** Repeats every request that a member has not answered, because messages to or from it were lost. */
+    void onMessagesLost(NodeId peer) {
+        transport.onMessagesLost(peer);
+        handOffs.values().forEach(coordinator -> coordinator.onMessagesLost(peer));
+        for (EntityRegion region : regions.values()) {
+            for (ShardRouter router : region.routers()) {
+                router.onLoss(peer::equals);
+                router.repeatDrainRequest(peer);
+            }
+        }
+    }
+
     void tick(long nowNanos) {
+        repeats.tick(nowNanos);
         regions.values().forEach(region -> region.tick(nowNanos));
         observers.tick(nowNanos);
         memory.tick(nowNanos);

@@ -13,6 +13,7 @@ import dev.muster.sharding.cluster.handoff.LeaveStatus;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 
 /**
@@ -79,7 +80,11 @@ final class BatchDispatcher implements StreamItemCodec.Handler {
 
     @Override
     public void onFlushMarker(StreamItem.FlushMarker flushMarker) {
-        dispatchSafely(() -> transport.handler().onFlushMarker(from, stream, flushMarker));
+        dispatchSafely(() -> transport.handler().onFlushMarker(from, stream, flushMarker.withIdleStreams(0)));
+        IntStream.range(0, OutboundStreams.PER_NODE)
+                .filter(idle -> (flushMarker.idleStreams() & (1 << idle)) != 0)
+                .forEach(idle -> dispatchSafely(
+                        () -> transport.handler().onFlushMarker(from, idle, flushMarker.withoutStays())));
     }
 
     @Override

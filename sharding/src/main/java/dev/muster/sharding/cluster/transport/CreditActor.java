@@ -6,7 +6,7 @@ import org.apache.pekko.actor.Props;
 
 /**
  * Passes incoming credit to the outbound streams. Each node has one, separate from the inbound stream actors, so that
- * credit never queues behind messages.
+ * the credit that a busy stream needs never queues behind messages.
  */
 public final class CreditActor extends AbstractActor {
     private final StreamTransport transport;

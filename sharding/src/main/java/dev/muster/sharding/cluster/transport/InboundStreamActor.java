@@ -40,19 +40,19 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
     static final StreamPosition CREDIT_THRESHOLD = new StreamPosition(64, 256, 64 << 10);
     /**
      * The longest delay before credit below the threshold is sent. A short delay would cause one credit per batch on a
-     * quiet stream. It must stay below the time after which a {@link SilenceDetector} has the sender request credit.
+     * quiet stream. It must stay below the time after which a {@link SilenceDetector} has the sender hold its requests.
      */
     private static final Duration CREDIT_DELAY = Duration.ofMillis(250);
 
     private static final Duration PAUSE_REVIEW_INTERVAL = Duration.ofMillis(10);
 
-    /** Each arrival checks the lease too, and the senders keep probing. */
+    /** Each arrival checks the lease too. */
     private static final Backoff LEASE_CHECK_BACKOFF = Backoff.between(Duration.ofMillis(50), Duration.ofMillis(400));
 
     private final StreamTransport transport;
     private final Binding binding;
     private final Map<NodeId, SenderState> senders = new HashMap<>();
-    /** Holds at most one window of each sender. */
+    /** Holds at most one window and one probe of each sender. */
     private final Deque<Arrival> awaitingLease = new ArrayDeque<>();
 
     private int leaseChecks;
@@ -79,6 +79,9 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
         private final PauseTracker pauseTracker;
         private Pauses announcedPauses = Pauses.NONE;
         private ActorRef creditTo;
+
+        /** The opposite stream, if it was given the pending credit to carry. */
+        private @Nullable OutboundStream carrier;
 
         SenderState(NodeId node, long session, PauseTracker pauseTracker, ActorRef creditTo) {
             this.pauseTracker = pauseTracker;
@@ -117,25 +120,29 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
     }
 
     private void onArrival(StreamBatch batch) {
-        awaitingLease.add(new Arrival(batch, getSender()));
-        if (!receiveIfLeased() && batch.messageCount() == 0) {
-            awaitingLease.removeLast(); // Probes are repeated, and no window bounds them.
+        if (batch.credit() != null) {
+            transport.onCarriedCredit(batch, batch.credit());
         }
+        if (batch.messageCount() == 0) {
+            awaitingLease.removeIf(earlier -> earlier.batch().messageCount() == 0
+                    && earlier.batch().from().equals(batch.from()));
+        }
+        awaitingLease.add(new Arrival(batch, getSender()));
+        receiveIfLeased();
     }
 
-    private boolean receiveIfLeased() {
+    private void receiveIfLeased() {
         if (binding.handler().hasLostLease()) {
             if (!awaitingLease.isEmpty() && !getTimers().isTimerActive(Tick.CHECK_LEASE)) {
                 getTimers()
                         .startSingleTimer(Tick.CHECK_LEASE, Tick.CHECK_LEASE, LEASE_CHECK_BACKOFF.delay(++leaseChecks));
             }
-            return false;
+            return;
         }
         leaseChecks = 0;
         for (Arrival next = awaitingLease.poll(); next != null; next = awaitingLease.poll()) {
             onBatch(next.batch(), next.creditTo());
         }
-        return true;
     }
 
     private void onBatch(StreamBatch batch, ActorRef creditTo) {
@@ -156,6 +163,7 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
         chargePartialMessage(senderState.assembler.bufferedBytes());
         transport.counters().incompleteBytes.add(senderState.assembler.bufferedBytes() - bufferedBefore);
         sendCreditIfDue(senderState);
+        offerDelayedCredit(senderState);
     }
 
     private void removeSender(NodeId node) {
@@ -240,9 +248,25 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
     }
 
     private void sendDelayedCredit(SenderState senderState) {
-        if (senderState.window.hasPendingCredit()) {
+        if (!senderState.window.hasPendingCredit()) {
+            return;
+        }
+        if (senderState.carrier != null && senderState.carrier.replaceCreditToCarry(null) == null) {
+            senderState.window.onCreditCarried();
+        } else {
             senderState.window.requestCredit();
             sendCreditIfDue(senderState);
+        }
+    }
+
+    /** Lets a reply, or any other batch in the opposite direction, carry the credit that is being delayed. */
+    private void offerDelayedCredit(SenderState senderState) {
+        boolean isPlain = senderState.window.hasPendingCredit()
+                && senderState.pauseTracker.pauses().isEmpty();
+        senderState.carrier = isPlain ? transport.findStream(senderState.node, binding.stream()) : null;
+        if (senderState.carrier != null) {
+            senderState.carrier.replaceCreditToCarry(
+                    new StreamBatch.Credit(senderState.session, senderState.window.received()));
         }
     }
 

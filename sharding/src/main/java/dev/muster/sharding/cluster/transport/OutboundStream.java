@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import org.apache.pekko.actor.ActorRef;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +31,7 @@ import org.slf4j.Logger;
  * it. They also pass the tells that the receiver has paused (see {@link SendSequencer}). The asks and tells to one entity
  * keep the order in which they were enqueued. {@link UnsentItems} bounds the queue.
  *
- * <p>The {@link SendWindow} keeps each batch until it is acknowledged. If credit is overdue, the stream sends an empty
+ * <p>The {@link SendWindow} keeps each batch until it is acknowledged. If messages were lost, or the {@link ProbeTimer} is due, the stream sends an empty
  * batch as a probe, whose answer repeats a lost credit or reports a lost batch. While the node is silent, only probes
  * are sent.
  *
@@ -74,6 +75,10 @@ public final class OutboundStream implements Runnable {
     private final AtomicLong nextDropWarningNanos;
 
     private final AtomicBoolean isScheduled = new AtomicBoolean();
+
+    /** Delayed credit for the opposite stream, which the next batch carries. */
+    private final AtomicReference<StreamBatch.@Nullable Credit> creditToCarry = new AtomicReference<>();
+
     private volatile boolean isClosed;
 
     private volatile BlockedOn blockedOn = BlockedOn.NONE;
@@ -90,14 +95,12 @@ public final class OutboundStream implements Runnable {
     private volatile boolean hasNewCredit;
     /** The latest round in which the receiver has reported a gap. */
     private volatile long gapRound = StreamCredit.NO_GAP;
-    /** Set by a tick to make the send task send a probe. */
+    /** Whether the send task has to send a probe. */
     private volatile boolean isProbeDue;
 
     private volatile long lastStallProbeNanos;
-    /** Confined to the tick. */
-    private StreamPosition acknowledgedAtLastTick = StreamPosition.START;
-    /** The ticks since the acknowledged position last moved. Confined to the tick. */
-    private int waitedTicks;
+    /** The position for which a node that shuts down has last requested credit. Confined to the tick. */
+    private StreamPosition sentAtShutdownProbe = StreamPosition.START;
 
     /** Confined to the send task. */
     private final SendWindow window = new SendWindow(WINDOW);
@@ -194,8 +197,7 @@ public final class OutboundStream implements Runnable {
         long nowNanos = nanoTime();
         if (nowNanos - lastStallProbeNanos >= THROTTLE_PROBE_INTERVAL.toNanos()) {
             lastStallProbeNanos = nowNanos;
-            isProbeDue = true;
-            schedule();
+            probe();
         }
         return true;
     }
@@ -265,8 +267,8 @@ public final class OutboundStream implements Runnable {
         }
     }
 
-    /** Records that the receiver has consumed the stream up to a position. Must be called by one thread at a time. */
-    void onCredit(StreamCredit credit) {
+    /** Records that the receiver has consumed the stream up to a position. */
+    synchronized void onCredit(StreamCredit credit) {
         StreamPosition position = credit.acknowledged();
         if (credit.session() != destination.session() || !position.isAtMost(sent)) {
             transport.counters().strayBatches.increment();
@@ -279,6 +281,28 @@ public final class OutboundStream implements Runnable {
         }
     }
 
+    /**
+     * Records credit that came with a batch. It may have been overtaken by a pause at the same position, so it counts only
+     * if it is newer. Unless the stream waits for it, the next batch or tick applies it.
+     */
+    synchronized void onCarriedCredit(StreamBatch.Credit credit) {
+        StreamPosition position = credit.acknowledged();
+        if (credit.session() == destination.session() && position.isAtMost(sent) && !position.isAtMost(acknowledged)) {
+            boolean wasPaused = !pauses.isEmpty();
+            pauses = Pauses.NONE;
+            acknowledged = position;
+            hasNewCredit = true;
+            if (wasPaused || blockedOn != BlockedOn.NONE || unsent.hasThrottledRequests()) {
+                wake();
+            }
+        }
+    }
+
+    /** Lets the next batch carry credit for the opposite stream, or none. Returns the earlier one if no batch has. */
+    StreamBatch.@Nullable Credit replaceCreditToCarry(StreamBatch.@Nullable Credit credit) {
+        return creditToCarry.getAndSet(credit);
+    }
+
     /** Makes the send task check again what it may send. */
     void wake() {
         hasNewCredit = true;
@@ -287,21 +311,31 @@ public final class OutboundStream implements Runnable {
     }
 
     /** Must be called by one thread at a time. A node that shuts down does not wait for delayed credit. */
-    void tick(int ticksBeforeProbe, int ticksBetweenProbes) {
-        StreamPosition position = acknowledged;
-        waitedTicks = isAwaitingCredit() ? (position.equals(acknowledgedAtLastTick) ? waitedTicks + 1 : 1) : 0;
-        acknowledgedAtLastTick = position;
-        int overdueTicks = waitedTicks - (transport.isShuttingDown() ? 1 : ticksBeforeProbe);
-        if (overdueTicks >= 0 && overdueTicks % ticksBetweenProbes == 0) {
-            isProbeDue = true;
-            schedule();
-        } else if (unsent.hasThrottledRequests()) {
+    void tick() {
+        StreamPosition position = sent;
+        if (transport.isShuttingDown()
+                && isAwaitingCredit()
+                && (work.count() > 0 || hasUndeliveredReplies())
+                && !position.equals(sentAtShutdownProbe)) {
+            sentAtShutdownProbe = position;
+            probe();
+        } else if (hasNewCredit || unsent.hasThrottledRequests()) {
             schedule();
         }
     }
 
+    /** Sends an empty batch, whose answer repeats a lost credit or reports a lost batch. */
+    void probe() {
+        isProbeDue = true;
+        schedule();
+    }
+
+    long acknowledgedBatches() {
+        return acknowledged.batches();
+    }
+
     boolean needsTick() {
-        return isAwaitingCredit() || unsent.hasThrottledRequests();
+        return isAwaitingCredit() || hasNewCredit || unsent.hasThrottledRequests();
     }
 
     boolean isAwaitingCredit() {
@@ -536,7 +570,8 @@ public final class OutboundStream implements Runnable {
                         batch.startPosition(),
                         batch.messageCount(),
                         batch.items(),
-                        window.round()),
+                        window.round(),
+                        replaceCreditToCarry(null)),
                 transport.creditActor());
     }
 

@@ -20,6 +20,9 @@ public final class OutboundStreams {
     /** Confined to the tick. */
     private final SilenceDetector silenceDetector = new SilenceDetector();
 
+    /** Confined to the tick. */
+    private final ProbeTimer probeTimer = new ProbeTimer();
+
     private final AtomicBoolean hasNewCredit = new AtomicBoolean();
     private volatile boolean isSilent;
     private volatile boolean hasAnswered;
@@ -53,15 +56,20 @@ public final class OutboundStreams {
     }
 
     /**
-     * Enqueues a flush marker on every stream, to signal that the shard receives no more requests in this ownership
-     * epoch.
+     * Signals on every stream that the shard receives no more requests in this ownership epoch. A stream whose items have
+     * all been acknowledged needs no marker of its own, because none can overtake them.
      */
     public void flush(StreamItem.FlushMarker marker) {
-        StreamItem plain =
-                new StreamItem.FlushMarker(marker.entityType(), marker.shard(), marker.epoch(), marker.round());
-        for (int number = 0; number < PER_NODE; number++) {
-            streams.get(number).enqueue(number == 0 ? marker : plain);
+        int idleStreams = 0;
+        for (OutboundStream stream : streams.subList(1, PER_NODE)) {
+            // An item is counted as queued until its batch awaits credit, so the order of the two reads matters.
+            if (stream.queuedCount() == 0 && !stream.isAwaitingCredit()) {
+                idleStreams |= 1 << stream.number();
+            } else {
+                stream.enqueue(marker.withoutStays());
+            }
         }
+        streams.get(0).enqueue(marker.withIdleStreams(idleStreams));
     }
 
     /** Enqueues an item of a hand-off on the stream with the given number, regardless of any limit. */
@@ -115,28 +123,39 @@ public final class OutboundStreams {
                 streams.stream().map(OutboundStream::close).toArray(CompletableFuture[]::new));
     }
 
-    /** Must be called by one thread at a time. */
     void onCredit(StreamCredit credit) {
+        streams.get(credit.stream()).onCredit(credit);
+        onAnswer();
+    }
+
+    void onCarriedCredit(int stream, StreamBatch.Credit credit) {
+        streams.get(stream).onCarriedCredit(credit);
+        onAnswer();
+    }
+
+    private void onAnswer() {
         hasAnswered = true;
         hasNewCredit.set(true);
-        streams.get(credit.stream()).onCredit(credit);
         setSilent(false);
     }
 
     /** Must be called by one thread at a time. */
-    void tick(int silentNodes) {
-        setSilent(silenceDetector.tick(isAwaitingCredit(), hasNewCredit.getAndSet(false)));
-        int ticksBetweenProbes = silenceDetector.ticksBetweenProbes(silentNodes);
-        boolean mayProbe = true;
-        for (OutboundStream stream : streams) {
-            stream.tick(silenceDetector.ticksBeforeProbe(), mayProbe ? ticksBetweenProbes : Integer.MAX_VALUE);
-            // Any credit ends the silence, so one stream can probe for all.
-            mayProbe &= !(silenceDetector.isLongSilent() && stream.isAwaitingCredit());
-        }
+    void tick() {
+        boolean hasCredit = hasNewCredit.getAndSet(false);
+        List<ProbeTimer.Wait> waits = streams.stream()
+                .filter(OutboundStream::isAwaitingCredit)
+                .map(stream -> new ProbeTimer.Wait(stream.number(), stream.acknowledgedBatches()))
+                .toList();
+        setSilent(silenceDetector.tick(!waits.isEmpty(), hasCredit));
+        probeTimer
+                .tick(waits, hasCredit)
+                .forEach(wait -> streams.get(wait.stream()).probe());
+        streams.forEach(OutboundStream::tick);
     }
 
-    boolean isSilent() {
-        return isSilent;
+    /** Probes for the batches and credits that may have been lost. */
+    void onMessagesLost() {
+        streams.stream().filter(OutboundStream::needsTick).forEach(OutboundStream::probe);
     }
 
     boolean needsTick() {

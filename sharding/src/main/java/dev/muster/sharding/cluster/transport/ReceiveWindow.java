@@ -67,6 +67,18 @@ public final class ReceiveWindow {
         return gapRound;
     }
 
+    StreamPosition received() {
+        return received;
+    }
+
+    /**
+     * Records that a batch has carried the credit for all that was received. It does not count toward the threshold,
+     * because it may wait behind other batches, and a stream that is busy must not.
+     */
+    void onCreditCarried() {
+        hasPendingCredit = false;
+    }
+
     /** Makes credit due now, as a probe does. */
     void requestCredit() {
         isProbed = true;

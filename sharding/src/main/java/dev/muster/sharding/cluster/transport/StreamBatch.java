@@ -3,6 +3,7 @@ package dev.muster.sharding.cluster.transport;
 import dev.muster.entityapi.codec.Cbor;
 import dev.muster.entityapi.protocol.Envelope;
 import dev.muster.membership.NodeId;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A group of consecutive messages on a stream.
@@ -14,6 +15,7 @@ import dev.muster.membership.NodeId;
  * @param messageCount the number of messages; 0 for a probe that only requests credit
  * @param items the messages, encoded by {@link StreamItemCodec}
  * @param round how often the sender has resent its unacknowledged batches; see {@link SendWindow}
+ * @param credit credit for the opposite stream with the same number, which saves a message of its own
  */
 public record StreamBatch(
         NodeId from,
@@ -23,8 +25,25 @@ public record StreamBatch(
         StreamPosition startPosition,
         int messageCount,
         Cbor items,
-        long round)
+        long round,
+        @Nullable Credit credit)
         implements Envelope {
+    /** A {@link StreamCredit} that has no pause and no gap. */
+    public record Credit(long session, StreamPosition acknowledged) {}
+
+    /** Creates a batch that carries no credit. */
+    public StreamBatch(
+            NodeId from,
+            long toUid,
+            int stream,
+            long session,
+            StreamPosition startPosition,
+            int messageCount,
+            Cbor items,
+            long round) {
+        this(from, toUid, stream, session, startPosition, messageCount, items, round, null);
+    }
+
     /** Creates a batch of the first round. */
     public StreamBatch(
             NodeId from,

@@ -15,6 +15,9 @@ public final class StreamFrameCodec {
     private StreamFrameCodec() {}
 
     public static void write(StreamBatch batch, FrameWriter out) {
+        if (batch.credit() != null) {
+            write(batch.credit().acknowledged(), out.writeVarint(batch.credit().session()));
+        }
         out.writeNode(batch.from())
                 .writeFixed64(batch.toUid())
                 .writeVarint(batch.stream())
@@ -25,7 +28,9 @@ public final class StreamFrameCodec {
                 .writeBytes(batch.items().bytes());
     }
 
-    public static StreamBatch readBatch(FrameReader in) {
+    public static StreamBatch readBatch(FrameReader in, boolean hasCredit) {
+        StreamBatch.Credit credit =
+                hasCredit ? new StreamBatch.Credit(in.readVarintAtMost(MAX_POSITION), readPosition(in)) : null;
         NodeId from = in.readNode();
         long toUid = in.readFixed64();
         int stream = readStreamNumber(in);
@@ -34,7 +39,7 @@ public final class StreamFrameCodec {
         int messages = (int) in.readVarintAtMost(OutboundStream.MAX_BATCH_MESSAGES);
         long round = in.readVarintAtMost(MAX_POSITION);
         return new StreamBatch(
-                from, toUid, stream, session, startPosition, messages, WireFields.readBatchPayload(in), round);
+                from, toUid, stream, session, startPosition, messages, WireFields.readBatchPayload(in), round, credit);
     }
 
     public static void write(StreamCredit credit, FrameWriter out) {

@@ -54,11 +54,25 @@ public sealed interface StreamItem {
      *
      * @param presentStays on the first stream, the {@linkplain RequestDelivery#senderStay stays} that have sent requests
      *     to the shard, and have not ended
+     * @param idleStreams a bit for each other stream that this marker flushes too
      */
-    record FlushMarker(String entityType, int shard, long epoch, long round, List<Integer> presentStays)
+    record FlushMarker(
+            String entityType, int shard, long epoch, long round, List<Integer> presentStays, int idleStreams)
             implements Marker {
+        public FlushMarker(String entityType, int shard, long epoch, long round, List<Integer> presentStays) {
+            this(entityType, shard, epoch, round, presentStays, 0);
+        }
+
         public FlushMarker(String entityType, int shard, long epoch, long round) {
             this(entityType, shard, epoch, round, List.of());
+        }
+
+        FlushMarker withoutStays() {
+            return new FlushMarker(entityType, shard, epoch, round);
+        }
+
+        FlushMarker withIdleStreams(int streams) {
+            return new FlushMarker(entityType, shard, epoch, round, presentStays, streams);
         }
 
         @Override

@@ -139,6 +139,7 @@ public final class StreamItemCodec {
                     .writeVarint(flushMarker.round());
             out.writeVarint(flushMarker.presentStays().size());
             flushMarker.presentStays().forEach(out::writeVarint);
+            out.writeVarint(flushMarker.idleStreams());
         } else if (item instanceof StreamItem.HandedBack request) {
             writeHandedBack(request, protocols, out);
         } else if (item instanceof StreamItem.HandBackMarker marker) {
@@ -381,7 +382,8 @@ public final class StreamItemCodec {
                                     WireFields.readShard(in),
                                     in.readVarint(),
                                     in.readVarint(),
-                                    readNumbers(in))));
+                                    readNumbers(in),
+                                    (int) in.readVarintAtMost((1 << OutboundStreams.PER_NODE) - 1))));
                 case HAND_BACK_MARKER ->
                     handler.onHandBackMarker(finish(
                             in,

@@ -142,9 +142,15 @@ public final class StreamTransport implements Extension {
     }
 
     private void tickStreams() {
-        int silentNodes = (int)
-                streams.values().stream().filter(OutboundStreams::isSilent).count();
-        streams.values().forEach(nodeStreams -> nodeStreams.tick(silentNodes));
+        streams.values().forEach(OutboundStreams::tick);
+    }
+
+    /** Called when messages to or from a node were lost. */
+    public void onMessagesLost(NodeId node) {
+        OutboundStreams nodeStreams = streams.get(node);
+        if (nodeStreams != null) {
+            nodeStreams.onMessagesLost();
+        }
     }
 
     void armTicks() {
@@ -166,6 +172,21 @@ public final class StreamTransport implements Extension {
         } else {
             nodeStreams.onCredit(credit);
         }
+    }
+
+    void onCarriedCredit(StreamBatch batch, StreamBatch.Credit credit) {
+        OutboundStreams nodeStreams = streams.get(batch.from());
+        if (nodeStreams != null && batch.toUid() == self.uid()) {
+            nodeStreams.onCarriedCredit(batch.stream(), credit);
+            armTicks();
+        }
+    }
+
+    /** Returns one of the streams to a node, or null if they are not open. */
+    @Nullable
+    OutboundStream findStream(NodeId node, int stream) {
+        OutboundStreams nodeStreams = streams.get(node);
+        return nodeStreams == null ? null : nodeStreams.streamAt(stream);
     }
 
     ActorRef inboundStreamOf(NodeId node, int stream) {

@@ -63,7 +63,8 @@ class OwnershipEpochTest {
 
         ownership.onFlushed(SELF, 0, 1, 0);
 
-        assertThat(ownership.requestDrains()).containsExactly(new OwnershipOutput.Drain(B, EPOCH, 1));
+        assertThat(ownership.repeatDrain(A)).isEmpty();
+        assertThat(ownership.repeatDrain(B)).containsExactly(new OwnershipOutput.Drain(B, EPOCH, 1));
     }
 
     @Test

@@ -137,6 +137,23 @@ class EnvelopeSerializerTest {
                 new PrepareHandOff("Counter", List.of(1, 2, 255), 9),
                 new HandOffPrepared("Counter", List.of(), 9),
                 new HandOffWithdrawn("Counter", List.of(3), 9),
+                new ControlMessage.ForgetHomes("Counter", List.of(3, 255)),
+                new ControlMessage.ShardsMoved("Counter", List.of(3, 255)),
+                new ControlMessage.OwnerNotices(
+                        "Counter",
+                        List.of(
+                                new ControlMessage.DrainShard("Counter", 3, NODE, 4, 5),
+                                new ControlMessage.ShardReleased("Counter", 6, NODE, 7))),
+                new StreamBatch(
+                        NODE,
+                        7,
+                        0,
+                        1,
+                        StreamPosition.START,
+                        0,
+                        new Cbor(new byte[] {1}),
+                        0,
+                        new StreamBatch.Credit(4, new StreamPosition(2, 130, 9_000))),
                 new StoreAccessReport(List.of("Counter", "Cart")),
                 new ControlMessage.QueryLoad("Counter"),
                 new ControlMessage.LoadReported(

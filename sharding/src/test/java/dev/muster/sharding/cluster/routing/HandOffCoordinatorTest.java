@@ -54,6 +54,15 @@ class HandOffCoordinatorTest {
     }
 
     @Test
+    void lost_messages_repeat_the_request_at_once() {
+        asked.clear();
+
+        handOffs.onMessagesLost(new NodeId("b", 1, 1));
+
+        assertThat(asked).containsEntry("b:1", new PrepareHandOff("T", List.of(3), 1));
+    }
+
+    @Test
     void a_withdrawn_shard_is_excluded_from_the_result() {
         handOffs.onPrepared(new HandOffPrepared("T", List.of(1, 2), 1));
         handOffs.onWithdrawn(new HandOffWithdrawn("T", List.of(1), 1));

@@ -81,7 +81,10 @@ class UnsentRequestOrderTest {
     private void leaveWithoutReceiving(int seed, boolean isDrainRequestLost) {
         try (Nodes nodes = new Nodes(seed)) {
             nodes.cluster.lose((from, to, message) -> (from == nodes.caller && to == nodes.owner)
-                    || (isDrainRequestLost && to == nodes.caller && message instanceof ControlMessage.DrainShard));
+                    || (isDrainRequestLost
+                            && to == nodes.caller
+                            && message instanceof ControlMessage.OwnerNotices group
+                            && group.notices().stream().anyMatch(ControlMessage.DrainShard.class::isInstance)));
             // The tells that were sent before the streams noticed the silence are lost with the owner.
             nodes.tellUntil(() -> nodes.queuedForOwner() > 0);
             int firstUnsent = lastSent;

@@ -23,35 +23,19 @@ class SilenceDetectorTest {
     }
 
     @Test
-    void the_waits_grow_with_the_usual_round_trip() {
+    void the_wait_grows_with_the_usual_round_trip() {
         for (int exchange = 0; exchange < 20; exchange++) {
             answerAfter(8);
         }
 
-        assertThat(detector.ticksBeforeProbe()).isGreaterThanOrEqualTo(8);
         assertThat(ticksUntilSilent()).isBetween(14, 16);
     }
 
     @Test
-    void one_outage_does_not_lengthen_the_waits() {
+    void one_outage_does_not_lengthen_the_wait() {
         answerAfter(200);
 
         assertThat(ticksUntilSilent()).isEqualTo(6);
-    }
-
-    @Test
-    void many_silent_nodes_share_the_probes_of_one() {
-        answerAfter(0);
-        ticksUntilSilent();
-        assertThat(detector.ticksBetweenProbes(10)).as("at first").isEqualTo(2);
-
-        for (int tick = 0; tick < 4; tick++) {
-            detector.tick(true, false);
-        }
-
-        assertThat(detector.ticksBetweenProbes(1)).isEqualTo(2);
-        assertThat(detector.ticksBetweenProbes(10)).isEqualTo(20);
-        assertThat(detector.ticksBetweenProbes(1000)).isEqualTo(30);
     }
 
     private void answerAfter(int ticks) {

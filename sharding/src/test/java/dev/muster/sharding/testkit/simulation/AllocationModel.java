@@ -130,6 +130,10 @@ final class AllocationModel {
         route(shard, RoutingAccess.startMessage(shard.number));
         shard.buffered.forEach(message -> route(shard, message));
         shard.buffered.clear();
+        Object moved = new ControlMessage.ShardsMoved(typeName, List.of(shard.number));
+        cluster.nodes()
+                .forEach(node -> cluster.afterLatency(
+                        () -> node.receive(RoutingAccess.CONTROL_ACTOR, moved, ActorRef.noSender())));
     }
 
     private void handOff(Shard shard, RoutedNode from) {
