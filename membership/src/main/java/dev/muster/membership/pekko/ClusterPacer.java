@@ -164,6 +164,7 @@ public final class ClusterPacer extends AbstractActorWithTimers {
             gossip(state, conditions);
         } else { // Each data center has its own leader, so there is no star.
             tell(daemon, InternalClusterAction.GossipTick$.MODULE$);
+            tell(daemon, InternalClusterAction.GossipSpeedupTick$.MODULE$);
         }
         tell(daemon, InternalClusterAction.ReapUnreachableTick$.MODULE$);
         tell(daemon, InternalClusterAction.LeaderActionsTick$.MODULE$);

@@ -126,7 +126,7 @@ final class GossipStar<A> {
         unanswered.replaceAll((member, ticks) -> ticks - 1);
         unanswered.values().removeIf(ticks -> ticks == 0);
         unanswered.keySet().retainAll(new HashSet<>(recipients));
-        if (!center.equals(self) || !seenBy.containsAll(staying)) {
+        if (!center.equals(self) || staying.stream().anyMatch(this::needsVersion)) {
             return takeNextRecipients();
         }
         List<A> next = recipients.stream()
@@ -142,7 +142,7 @@ final class GossipStar<A> {
         List<A> due = Stream.concat(
                         recipients.stream().filter(member -> !copies.containsKey(member)),
                         recipients.stream().filter(this::isRepeatDue))
-                .filter(member -> !seenBy.contains(member) && !unanswered.containsKey(member))
+                .filter(member -> needsVersion(member) && !unanswered.containsKey(member))
                 .toList();
         List<A> next = new ArrayList<>();
         for (A member : due) {
@@ -158,6 +158,11 @@ final class GossipStar<A> {
             next.add(member);
         }
         return next;
+    }
+
+    /** Pekko sends nothing to a member that this node cannot reach, so no answer is awaited when it returns. */
+    private boolean needsVersion(A member) {
+        return !seenBy.contains(member) && !accusations.contains(Map.entry(self, member));
     }
 
     private boolean isRepeatDue(A member) {

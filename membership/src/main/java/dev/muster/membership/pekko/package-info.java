@@ -4,7 +4,7 @@
  * <ul>
  *   <li>{@link Artery} uses {@code ArteryTransport}, {@code Association} (two members by reflection), the decoder and
  *       {@code HandshakeReq} to replace connections and repeat handshakes, and {@code PriorityMessage} for frames.
- *   <li>{@link ClusterPacer} sends three tick messages and {@code SendGossipTo} to the daemon's path, to speed up Pekko's
+ *   <li>{@link ClusterPacer} sends four tick messages and {@code SendGossipTo} to the daemon's path, to speed up Pekko's
  *       gossip. It also sends {@code Heartbeat} to other members, and adds detectors to the cluster's registry.
  *   <li>{@link ClusterInternals} reads {@code ReachabilityChanged}, {@code SeenChanged}, {@code upNumber},
  *       {@code isTerminating} and the provider's class for SWIM and downing. The pacer subscribes to both events.

@@ -205,9 +205,6 @@ final class Prober {
         if (nowNanos - probe.deadlineNanos >= 0) {
             currentProbe = null;
             finishProbe(nowNanos, probe);
-            if (probe.ackKind == AckKind.NONE && state.isEnabled(SwimRule.SILENT_HELPERS)) {
-                retryTarget = findSilentHelper(probe);
-            }
         }
     }
 
@@ -239,6 +236,9 @@ final class Prober {
             state.increment(SwimCounter.PROBES_FAILED);
             worsenHealthAfterFailedProbe(probe);
             updater.suspectAfterFailedProbe(nowNanos, probe.target, probe.incarnation, true);
+            if (state.isEnabled(SwimRule.SILENT_HELPERS)) {
+                retryTarget = findSilentHelper(probe);
+            }
         }
     }
 

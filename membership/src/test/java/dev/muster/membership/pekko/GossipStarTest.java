@@ -43,6 +43,16 @@ class GossipStarTest {
     }
 
     @Test
+    void a_member_that_is_reachable_again_gets_the_version_at_the_next_tick() {
+        member.onReachability(List.of(Map.entry(1, LEADER)));
+        assertThat(tick(member)).isEmpty();
+
+        member.onReachability(List.of());
+
+        assertThat(tick(member)).containsExactly(LEADER);
+    }
+
+    @Test
     void the_leader_waits_for_answers_before_it_sends_to_more_members() {
         List<Integer> first = tick(leader);
 

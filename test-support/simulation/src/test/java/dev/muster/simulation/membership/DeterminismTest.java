@@ -16,7 +16,7 @@ class DeterminismTest {
      * The combined trace hash of the runs below. It changes with the content or timing of any message, but not with the
      * Java version.
      */
-    private static final long TRACE = 2427173219335212209L;
+    private static final long TRACE = 1781370461073081168L;
 
     @Test
     void a_seed_replays_a_run() {
