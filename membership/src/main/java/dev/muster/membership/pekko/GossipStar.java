@@ -17,7 +17,8 @@ import java.util.stream.Stream;
  * has seen it, and finally sends the complete set of those who have. A version therefore costs a member three messages.
  * In a small cluster, every member is a center, so that a change takes one hop and passes any broken link.
  *
- * <p>Each recipient reacts to a change with work of its own, so a center has only a few unanswered messages at a time.
+ * <p>Each recipient reacts to a change with work of its own, so a center has only a few unanswered messages at a time
+ * ({@link GossipWindow}).
  * A slow cluster thus learns of a change slowly, instead of all at once. A version is repeated at once if the
  * connection has lost messages. Pekko also drops gossip that has waited for two seconds, which leaves no evidence, so an
  * unanswered version is repeated at intervals that double. Not thread safe.
@@ -26,10 +27,6 @@ import java.util.stream.Stream;
  */
 final class GossipStar<A> {
     static final int MAX_SMALL_CLUSTER = 8;
-    static final int MAX_UNANSWERED = 6;
-
-    /** After this many ticks, a silent member no longer holds up the others. */
-    static final int TICKS_TO_ANSWER = 5;
 
     /** The complete set gets no answer, so it is spread over this many ticks. */
     static final int TICKS_FOR_COMPLETE_SET = 10;
@@ -43,9 +40,7 @@ final class GossipStar<A> {
     private final A self;
     private final Map<A, Copy> copies = new HashMap<>();
     private final Set<A> sentCompleteSet = new HashSet<>();
-
-    /** The ticks that each member has left to answer. One that answers an older version gets the new one from Pekko. */
-    private final Map<A, Integer> unanswered = new HashMap<>();
+    private final GossipWindow<A> window = new GossipWindow<>();
 
     private Set<A> seenBy = Set.of();
     private Set<Map.Entry<A, A>> accusations = Set.of();
@@ -54,6 +49,7 @@ final class GossipStar<A> {
     private List<A> recipients = List.of();
 
     private Set<A> departing = Set.of();
+    private boolean isCenter;
     private long tick;
 
     GossipStar(A self) {
@@ -91,7 +87,7 @@ final class GossipStar<A> {
     /** Lets the next tick repeat what the member was sent. */
     void onMessagesLost(A member) {
         copies.remove(member);
-        unanswered.remove(member);
+        window.removeIf(member::equals);
         sentCompleteSet.remove(member);
     }
 
@@ -107,7 +103,7 @@ final class GossipStar<A> {
             onNewVersion();
         }
         seenBy = current;
-        unanswered.keySet().removeAll(current);
+        window.onAnswered(current);
         return takeNextRecipients();
     }
 
@@ -123,15 +119,16 @@ final class GossipStar<A> {
         recipients = center.equals(self)
                 ? Stream.concat(departing.stream(), staying.stream()).toList()
                 : List.of(center);
-        unanswered.replaceAll((member, ticks) -> ticks - 1);
-        unanswered.values().removeIf(ticks -> ticks == 0);
-        unanswered.keySet().retainAll(new HashSet<>(recipients));
-        if (!center.equals(self) || staying.stream().anyMatch(this::needsVersion)) {
+        isCenter = center.equals(self);
+        Set<A> answering = isCenter ? new HashSet<>(staying) : Set.of(center);
+        window.removeIf(member -> !answering.contains(member));
+        window.tick();
+        if (!isCenter || staying.stream().anyMatch(this::needsVersion)) {
             return takeNextRecipients();
         }
         List<A> next = recipients.stream()
                 .filter(member -> !sentCompleteSet.contains(member))
-                .limit(Math.max(MAX_UNANSWERED, recipients.size() / TICKS_FOR_COMPLETE_SET + 1))
+                .limit(Math.max(GossipWindow.SIZE, recipients.size() / TICKS_FOR_COMPLETE_SET + 1))
                 .toList();
         sentCompleteSet.addAll(next);
         return next;
@@ -139,18 +136,19 @@ final class GossipStar<A> {
 
     /** First copies go before repeats, so that a few silent members cannot keep a version from the others. */
     private List<A> takeNextRecipients() {
+        if (!isCenter && seenBy.stream().anyMatch(member -> !member.equals(self))) {
+            // The version's author has sent the first copy to the center.
+            recipients.forEach(center -> copies.putIfAbsent(center, new Copy(tick, MIN_TICKS_BEFORE_REPEAT)));
+        }
         List<A> due = Stream.concat(
                         recipients.stream().filter(member -> !copies.containsKey(member)),
                         recipients.stream().filter(this::isRepeatDue))
-                .filter(member -> needsVersion(member) && !unanswered.containsKey(member))
+                .filter(this::needsVersion)
                 .toList();
         List<A> next = new ArrayList<>();
         for (A member : due) {
-            if (!departing.contains(member)) {
-                if (unanswered.size() >= MAX_UNANSWERED) {
-                    continue;
-                }
-                unanswered.put(member, TICKS_TO_ANSWER);
+            if (!departing.contains(member) && !window.tryAdd(member)) {
+                continue;
             }
             Copy previous = copies.get(member);
             int ticks = previous == null ? MIN_TICKS_BEFORE_REPEAT : 2 * previous.ticksBeforeRepeat();

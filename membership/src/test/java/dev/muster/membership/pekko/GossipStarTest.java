@@ -21,10 +21,43 @@ class GossipStarTest {
     private final GossipStar<Integer> member = new GossipStar<>(1);
 
     @Test
-    void the_leader_sends_a_version_to_each_member_before_it_repeats_any_however_slow_the_replies_are() {
-        leader.onSeenChanged(Set.of(LEADER));
+    void the_leader_sends_a_version_once_to_each_member_however_slow_the_replies_are() {
+        Set<Integer> seenBy = new HashSet<>(Set.of(LEADER));
+        List<Integer> recipients = new ArrayList<>(tick(leader));
 
-        assertThat(recipientsOfManyTicks(leader).subList(0, OTHERS.size())).isEqualTo(OTHERS);
+        for (int index = 0; index < recipients.size() && seenBy.size() < OTHERS.size(); index++) {
+            for (int tick = 0; tick < 9; tick++) {
+                recipients.addAll(tick(leader));
+            }
+            seenBy.add(recipients.get(index));
+            recipients.addAll(leader.onSeenChanged(Set.copyOf(seenBy)));
+        }
+
+        assertThat(recipients).isEqualTo(OTHERS);
+    }
+
+    @Test
+    void a_leader_that_gets_no_answer_at_all_continues_ever_more_slowly() {
+        assertThat(IntStream.range(0, 120).filter(tick -> !tick(leader).isEmpty()))
+                .containsExactly(0, 10, 30, 70, 110);
+    }
+
+    @Test
+    void silent_members_soon_lose_their_places_if_a_later_one_has_answered() {
+        List<Integer> first = tick(leader);
+        leader.onSeenChanged(Set.of(LEADER, first.get(GossipWindow.SIZE - 1)));
+
+        assertThat(IntStream.range(0, GossipWindow.TICKS_TO_ANSWER)
+                        .map(tick -> tick(leader).size()))
+                .containsExactly(0, 0, 0, 0, GossipWindow.SIZE - 1);
+    }
+
+    @Test
+    void a_member_passes_on_the_change_of_another_only_as_a_repeat() {
+        member.onSeenChanged(Set.of(1, 2));
+
+        assertThat(IntStream.range(0, 20).filter(tick -> !tick(member).isEmpty()))
+                .containsExactly(10);
     }
 
     @Test
@@ -56,7 +89,7 @@ class GossipStarTest {
     void the_leader_waits_for_answers_before_it_sends_to_more_members() {
         List<Integer> first = tick(leader);
 
-        assertThat(first).hasSize(GossipStar.MAX_UNANSWERED);
+        assertThat(first).hasSize(GossipWindow.SIZE);
         assertThat(tick(leader)).isEmpty();
     }
 
@@ -90,7 +123,7 @@ class GossipStarTest {
     @Test
     void departing_members_hold_up_no_other_member() {
         assertThat(leader.tick(LEADER, OTHERS.subList(9, 35), OTHERS.subList(0, 9)))
-                .hasSize(9 + GossipStar.MAX_UNANSWERED);
+                .hasSize(9 + GossipWindow.SIZE);
     }
 
     @Test
@@ -120,10 +153,9 @@ class GossipStarTest {
         leader.onSeenChanged(new HashSet<>(OTHERS));
         recipientsOfManyTicks(leader);
 
-        List<Integer> recipients = new ArrayList<>(leader.onSeenChanged(Set.of(LEADER)));
-        recipients.addAll(recipientsOfManyTicks(leader));
+        List<Integer> recipients = leader.onSeenChanged(Set.of(LEADER));
 
-        assertThat(recipients.subList(0, OTHERS.size())).isEqualTo(OTHERS);
+        assertThat(recipients).isEqualTo(OTHERS.subList(0, GossipWindow.SIZE));
     }
 
     @Test
