@@ -105,15 +105,14 @@ public final class LeaseHolder {
 
     /**
      * Counts the grants for a request, whose lease begins {@code startDelayNanos} after it was sent, but not in the
-     * future. Returns whether the grants are a quorum that has arrived in time.
+     * future. Returns whether the grants are a quorum, however late.
      */
     boolean onCertificate(long nowNanos, long renewalNumber, SortedSet<NodeId> grantors, long startDelayNanos) {
         lease.onCertificate(nowNanos, renewalNumber, grantors, startDelayNanos);
         grantors.forEach(voter -> onVote(nowNanos, renewalNumber, voter, true));
         long previousExpiryNanos = lease.expiryNanos();
-        boolean isTimely = lease.mayStillGiveLease(nowNanos, renewalNumber);
         evaluateRenewal(nowNanos, renewalNumber);
-        return isTimely && (lease.expiryNanos() != previousExpiryNanos || jointQuorum.isQuorum(grantors));
+        return lease.expiryNanos() != previousExpiryNanos || jointQuorum.isQuorum(grantors);
     }
 
     /** Stores a grant. The caller must call {@link #countGrants} afterward, but may do so once for many grants. */

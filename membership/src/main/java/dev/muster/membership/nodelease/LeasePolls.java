@@ -15,7 +15,6 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -61,6 +60,7 @@ public final class LeasePolls {
     private final SortedSet<NodeId> participants = new TreeSet<>();
 
     private final SortedMap<NodeId, LastPoll> lastPolls = new TreeMap<>();
+    private final SortedMap<Long, Long> requestSentNanos = new TreeMap<>();
     private Census census = Census.EMPTY;
     private SortedSet<NodeId> suspected = Collections.emptySortedSet();
     private long requestNumber;
@@ -101,7 +101,7 @@ public final class LeasePolls {
         this.confirmation = confirmation;
         this.deadMembers = deadMembers;
         this.collector = new PollCollector(settings, numberBase(self), nowNanos);
-        this.choice = new CollectorChoice(settings, nowNanos);
+        this.choice = new CollectorChoice(self, settings, this::isPreferred, nowNanos);
     }
 
     /**
@@ -134,13 +134,14 @@ public final class LeasePolls {
     /** Asks another collector and sends this node's own polls, as far as these are due. */
     public void tick(long nowNanos, Context context) {
         countEarlyCertificate(nowNanos);
-        if (holder.hasLease(nowNanos) && holder.expiryNanos() - nowNanos < intervalNanos * 5 / 2) {
-            choice.onLeaseEnding(nowNanos);
-        }
         // A joiner waits until it has heard from the members, or it would choose itself.
         if (isActive() && (2 * participants.size() > census.voters().size() || Standing.isVoter(census, self))) {
-            choice.solicitIfDue(nowNanos, participants, ranking(), this::isPreferred)
+            choice.solicitIfDue(nowNanos, participants, holder.expiryNanos() - nowNanos)
                     .ifPresent(candidate -> sendBallot(nowNanos, candidate, true, 0, List.of(), context));
+        }
+        if (collector.isAboutToBegin(nowNanos) && !choice.mayBeginPolling(nowNanos, participants)) {
+            collector.discardOldRequests(nowNanos);
+            return;
         }
         List<Poll> ownPolls = new ArrayList<>();
         collector.tick(nowNanos, participants, holder.jointQuorum()::isQuorum, revision(), (to, message) -> {
@@ -151,13 +152,6 @@ public final class LeasePolls {
             }
         });
         ownPolls.forEach(poll -> onPoll(nowNanos, self, poll, context));
-    }
-
-    /** The hash spreads the first candidates over the hosts and zones, which the order of addresses would not. */
-    private Comparator<NodeId> ranking() {
-        return Comparator.<NodeId, Boolean>comparing(node -> !isPreferred(node))
-                .thenComparingLong(LeasePolls::numberBase)
-                .thenComparing(Comparator.naturalOrder());
     }
 
     private boolean isPreferred(NodeId node) {
@@ -176,28 +170,34 @@ public final class LeasePolls {
                 .removeIf(last -> nowNanos - last.receivedNanos() > PollCollector.MAX_OPEN_ROUNDS * intervalNanos);
         LastPoll last = lastPolls.get(from);
         if (last != null && poll.number() < last.round()) {
+            // The poll has been overtaken, but its certificate is not sent again.
+            if (poll.rosterVersion() == last.rosterVersion()) {
+                onCertificate(nowNanos, from, poll.certificate(), last.roster());
+            }
             return;
         }
         List<NodeId> roster =
                 last != null && last.rosterVersion() == poll.rosterVersion() ? last.roster() : poll.roster();
         lastPolls.put(from, new LastPoll(poll.number(), roster.isEmpty() ? 0 : poll.rosterVersion(), roster, nowNanos));
-        Certificate certificate = poll.certificate();
+        boolean isRequest = isActive() && choice.onPoll(nowNanos, from);
+        onCertificate(nowNanos, from, poll.certificate(), roster);
+        // A repeated poll is answered again, because the first ballot may have been lost.
+        List<NodeId> denied = select(roster, poll.requesters());
+        Collection<NodeId> victims = context.inheritedVictims();
+        denied.removeIf(
+                node -> node.equals(self) || (census.isIn(node) && grantor.grantPolled(nowNanos, node, victims)));
+        boolean isVote = !roster.isEmpty() && denied.size() <= LeaseMessage.MAX_NODES;
+        sendBallot(nowNanos, from, isRequest, isVote ? poll.number() : 0, isVote ? denied : List.of(), context);
+    }
+
+    private void onCertificate(long nowNanos, NodeId from, @Nullable Certificate certificate, List<NodeId> roster) {
         if (certificate != null && !roster.isEmpty()) {
             countEarlyCertificate(nowNanos);
             if (certificate.recordRevision() > revision()) {
                 earlyCertificate = new EarlyCertificate(from, certificate, roster);
-            } else if (countCertificate(nowNanos, certificate, roster)) {
-                choice.onSuccess(nowNanos, from, ranking());
+            } else {
+                countCertificate(nowNanos, from, certificate, roster);
             }
-        }
-        if (last == null || poll.number() > last.round()) {
-            boolean isRequest = isActive() && choice.onPoll(nowNanos, from, ranking());
-            List<NodeId> denied = select(roster, poll.requesters());
-            Collection<NodeId> victims = context.inheritedVictims();
-            denied.removeIf(
-                    node -> node.equals(self) || (census.isIn(node) && grantor.grantPolled(nowNanos, node, victims)));
-            boolean isVote = !roster.isEmpty() && denied.size() <= LeaseMessage.MAX_NODES;
-            sendBallot(nowNanos, from, isRequest, isVote ? poll.number() : 0, isVote ? denied : List.of(), context);
         }
     }
 
@@ -206,20 +206,22 @@ public final class LeasePolls {
         EarlyCertificate early = earlyCertificate;
         if (early != null && early.certificate().recordRevision() <= revision()) {
             earlyCertificate = null;
-            if (countCertificate(nowNanos, early.certificate(), early.roster())) {
-                choice.onSuccess(nowNanos, early.collector(), ranking());
-            }
+            countCertificate(nowNanos, early.collector(), early.certificate(), early.roster());
         }
     }
 
-    /** Counts the grants under the same conditions as direct ones, and returns whether they are a timely quorum. */
-    private boolean countCertificate(long nowNanos, Certificate certificate, List<NodeId> roster) {
+    /** Counts the grants under the same conditions as direct ones. */
+    private void countCertificate(long nowNanos, NodeId from, Certificate certificate, List<NodeId> roster) {
         SortedSet<NodeId> grantors = new TreeSet<>(select(roster, certificate.grantors()));
         grantors.removeIf(
                 node -> !census.isIn(node) || (recordedVoters.hasRecord() && grantor.hasAcceptedClaimOn(node)));
         confirmation.onVote(certificate.renewalNumber(), certificate.confirmedNanos());
         long startDelayNanos = mayDelayStart() ? intervalNanos : 0;
-        return holder.onCertificate(nowNanos, certificate.renewalNumber(), grantors, startDelayNanos);
+        boolean isQuorum = holder.onCertificate(nowNanos, certificate.renewalNumber(), grantors, startDelayNanos);
+        if (isQuorum) {
+            Long sentNanos = requestSentNanos.get(certificate.renewalNumber());
+            choice.onQuorum(nowNanos, from, sentNanos == null ? Long.MAX_VALUE : nowNanos - sentNanos);
+        }
     }
 
     /**
@@ -245,6 +247,10 @@ public final class LeasePolls {
         if (requestNumber == 0 || (isRequest && nowNanos - requestNanos >= intervalNanos / 5)) {
             requestNumber = context.nextRenewalNumber();
             requestNanos = nowNanos;
+            requestSentNanos.put(requestNumber, nowNanos);
+            requestSentNanos
+                    .values()
+                    .removeIf(sentNanos -> nowNanos - sentNanos > DowningSettings.RENEWALS_PER_LEASE * intervalNanos);
             holder.onRequestSent(nowNanos, requestNumber);
             if (recordedVoters.hasRecord()) {
                 confirmation.onRenewalSent(nowNanos, requestNumber);

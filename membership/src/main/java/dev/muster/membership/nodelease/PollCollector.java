@@ -11,7 +11,6 @@ import java.util.BitSet;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Deque;
-import java.util.Iterator;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -24,7 +23,12 @@ import org.jspecify.annotations.Nullable;
  * Collects grants for the members that ask this node for them. Once per renewal interval, it sends every member a poll
  * that lists the requests received since the previous one, and each ballot grants all of them at once. The next poll
  * carries the certificates. A collector has no authority, so there can be any number of them, and one without requests
- * sends nothing. Not thread safe.
+ * sends nothing.
+ *
+ * <p>If many members answer a poll at once and then no more ballots arrive, the missing ones are probably lost, and the
+ * poll is repeated for those members. A member that then answers twice was only late, and gets no repeats for a while.
+ *
+ * <p>Not thread safe.
  */
 final class PollCollector {
     /** Twice the time after which a node without votes downs itself, because late ballots must still prevent that. */
@@ -33,13 +37,16 @@ final class PollCollector {
     /** A member is a newcomer if it has not been listed for this many intervals. */
     private static final int INTERVALS_UNTIL_NEWCOMER = 6;
 
+    private static final int MAX_REPEATS = 2;
+    private static final int INTERVALS_WITHOUT_REPEATS = 24;
+
     private final long intervalNanos;
 
     /** The number of each member's renewal that the next poll lists. */
     private final SortedMap<NodeId, Long> requests = new TreeMap<>();
 
     private final SortedMap<NodeId, Long> lastListedNanos = new TreeMap<>();
-    private final SortedMap<NodeId, Long> knownRosterVersions = new TreeMap<>();
+    private final SortedMap<NodeId, Respondent> respondents = new TreeMap<>();
 
     /** The newest round comes first. */
     private final Deque<Round> rounds = new ArrayDeque<>();
@@ -49,6 +56,20 @@ final class PollCollector {
     private long roundNumber;
     private long nextPollNanos;
     private boolean hasNewcomer;
+    private long lastRequestNanos;
+
+    /** What the ballots of one member have shown. */
+    private static final class Respondent {
+        long rosterVersion;
+        long lastBallotNanos;
+        long lastRound;
+        long repeatedRound;
+        long noRepeatsUntilNanos;
+
+        Respondent(long nowNanos) {
+            this.noRepeatsUntilNanos = nowNanos;
+        }
+    }
 
     /** One poll and the ballots that have answered it. */
     private static final class Round {
@@ -65,6 +86,15 @@ final class PollCollector {
         boolean hasUncountedBallots;
         boolean hasQuorum;
 
+        /** Whether its certificates, or newer ones, are in the current poll, after which the round is discarded. */
+        boolean isCertified;
+
+        long lastSentNanos;
+        int repeats;
+
+        /** Whether a ballot has taken so long that the missing ones may be late too. */
+        boolean isSlow;
+
         Round(long number, SortedMap<NodeId, Long> requests) {
             this.number = number;
             this.requests = new TreeMap<>(requests);
@@ -76,11 +106,21 @@ final class PollCollector {
         this.intervalNanos = settings.renewInterval().toNanos();
         this.roundNumber = numberBase;
         this.nextPollNanos = nowNanos;
+        this.lastRequestNanos = nowNanos;
     }
 
     void onBallot(long nowNanos, NodeId from, Ballot ballot) {
-        knownRosterVersions.put(from, ballot.rosterVersion());
+        Respondent respondent = respondents.computeIfAbsent(from, first -> new Respondent(nowNanos));
+        if (ballot.round() != 0
+                && ballot.round() == respondent.lastRound
+                && ballot.round() == respondent.repeatedRound) {
+            respondent.noRepeatsUntilNanos = nowNanos + INTERVALS_WITHOUT_REPEATS * intervalNanos;
+        }
+        respondent.rosterVersion = ballot.rosterVersion();
+        respondent.lastBallotNanos = nowNanos;
+        respondent.lastRound = ballot.round();
         if (ballot.isRequest()) {
+            lastRequestNanos = nowNanos;
             requests.merge(from, ballot.number(), Math::max);
             hasNewcomer |= isNewcomer(nowNanos, from);
         }
@@ -94,7 +134,21 @@ final class PollCollector {
                 round.recordRevision = Math.max(round.recordRevision, ballot.recordRevision());
                 round.confirmedNanos = Math.max(round.confirmedNanos, ballot.confirmedNanos());
                 round.hasUncountedBallots = true;
+                round.isSlow |= nowNanos - round.lastSentNanos > intervalNanos / 5;
             }
+        }
+    }
+
+    /** Returns whether this node has requests, but has not polled recently. */
+    boolean isAboutToBegin(long nowNanos) {
+        return !requests.isEmpty()
+                && (rounds.isEmpty() || nowNanos - nextPollNanos > INTERVALS_UNTIL_NEWCOMER * intervalNanos);
+    }
+
+    void discardOldRequests(long nowNanos) {
+        if (nowNanos - lastRequestNanos > intervalNanos) {
+            requests.clear();
+            hasNewcomer = false;
         }
     }
 
@@ -117,16 +171,46 @@ final class PollCollector {
             LeaseOutputs outputs) {
         SortedSet<NodeId> waiting = countBallots(isQuorum);
         long earlyNanos = hasNewcomer ? intervalNanos * 3 / 5 : 0;
-        // Polling faster than a quorum answers would only lengthen the queues in which the ballots wait.
+        // Once two rounds lack a quorum, the leases are lost anyway, and polling at the usual pace only lengthens
+        // queues.
         boolean isAwaitingQuorum = !rounds.isEmpty() && !rounds.getFirst().hasQuorum;
-        long dueNanos = nextPollNanos + (isAwaitingQuorum ? intervalNanos : -earlyNanos);
+        boolean isBehind =
+                rounds.stream().limit(2).filter(round -> !round.hasQuorum).count() == 2;
+        long dueNanos = nextPollNanos + (isBehind ? intervalNanos : isAwaitingQuorum ? 0 : -earlyNanos);
         if (!requests.isEmpty() && nowNanos - dueNanos >= 0) {
             startRound(nowNanos, members);
             sendPolls(roster, recordRevision, outputs);
-            discardCertifiedRounds();
-        } else if (!waiting.isEmpty()) {
-            sendPolls(waiting, recordRevision, outputs);
+            markCertifiedRounds();
+        } else {
+            waiting.addAll(selectRepeats(nowNanos));
+            if (!waiting.isEmpty()) {
+                sendPolls(waiting, recordRevision, outputs);
+            }
         }
+    }
+
+    /** Returns the members that get the newest poll again. One that has been silent for a while is not among them. */
+    private List<NodeId> selectRepeats(long nowNanos) {
+        Round round = rounds.peekFirst();
+        if (round == null
+                || round.isSlow
+                || round.repeats == MAX_REPEATS
+                || nowNanos - round.lastSentNanos < intervalNanos / 3
+                || 3 * round.voters.size() < roster.size()) {
+            return List.of();
+        }
+        round.repeats++;
+        round.lastSentNanos = nowNanos;
+        List<NodeId> missing = new ArrayList<>();
+        respondents.forEach((member, respondent) -> {
+            if (!round.voters.contains(member)
+                    && nowNanos - respondent.lastBallotNanos < 4 * intervalNanos
+                    && nowNanos - respondent.noRepeatsUntilNanos >= 0) {
+                respondent.repeatedRound = round.number;
+                missing.add(member);
+            }
+        });
+        return missing;
     }
 
     /** Returns the newcomers of the rounds that have just reached a quorum. */
@@ -158,6 +242,8 @@ final class PollCollector {
             roster = nextRoster;
             rosterVersion = round.number;
         }
+        round.lastSentNanos = nowNanos;
+        rounds.removeIf(earlier -> earlier.isCertified);
         rounds.addFirst(round);
         requests.clear();
         hasNewcomer = false;
@@ -166,18 +252,18 @@ final class PollCollector {
         nextPollNanos = (delayNanos >= 0 && delayNanos < intervalNanos / 2 ? nextPollNanos : nowNanos) + intervalNanos;
     }
 
-    private void discardCertifiedRounds() {
+    private void markCertifiedRounds() {
         boolean isCertified = false;
-        int count = 0;
-        for (Iterator<Round> newestFirst = rounds.iterator(); newestFirst.hasNext(); ) {
-            isCertified |= newestFirst.next().hasQuorum;
-            if (isCertified || ++count > MAX_OPEN_ROUNDS) {
-                newestFirst.remove();
-            }
+        for (Round round : rounds) {
+            isCertified |= round.hasQuorum;
+            round.isCertified = isCertified;
+        }
+        if (rounds.size() > MAX_OPEN_ROUNDS) {
+            rounds.removeLast();
         }
     }
 
-    /** Sends the poll of the newest round. A member that has already answered it reads only the certificate. */
+    /** Sends the poll of the newest round. */
     private void sendPolls(Collection<NodeId> recipients, long recordRevision, LeaseOutputs outputs) {
         BitSet requesters = toPositions(rounds.getFirst().requests.keySet());
         SortedMap<Long, BitSet> votersByRound = new TreeMap<>();
@@ -189,8 +275,9 @@ final class PollCollector {
                             member,
                             round,
                             votersByRound.computeIfAbsent(round.number, key -> toPositions(round.voters)));
+            Respondent respondent = respondents.get(member);
             List<NodeId> unknownRoster =
-                    knownRosterVersions.getOrDefault(member, 0L) == rosterVersion ? List.of() : roster;
+                    respondent != null && respondent.rosterVersion == rosterVersion ? List.of() : roster;
             outputs.send(
                     member,
                     new Poll(roundNumber, rosterVersion, unknownRoster, requesters, recordRevision, certificate));
@@ -235,6 +322,6 @@ final class PollCollector {
     void retainMembers(Collection<NodeId> members) {
         requests.keySet().retainAll(members);
         lastListedNanos.keySet().retainAll(members);
-        knownRosterVersions.keySet().retainAll(members);
+        respondents.keySet().retainAll(members);
     }
 }

@@ -25,6 +25,9 @@ final class ClaimTracker {
     /** For each voter, the members that it has proven dead while it held a lease. */
     private final SortedMap<NodeId, List<NodeId>> outlivedByVoter = new TreeMap<>();
 
+    /** The first renewal with the current set of claims. */
+    private long lastChangeNumber;
+
     /**
      * A claim, the number of the first renewal that carried it, and for each accepting voter the time at which its last
      * grant to the member expires.
@@ -44,6 +47,9 @@ final class ClaimTracker {
                 claims.put(node, new ActiveClaim(kind, nextRenewalNumber, new TreeMap<>()));
                 isChanged = true;
             }
+        }
+        if (isChanged) {
+            lastChangeNumber = nextRenewalNumber;
         }
         return isChanged;
     }
@@ -120,6 +126,13 @@ final class ClaimTracker {
         claims.values()
                 .forEach(claim -> accepting.retainAll(claim.grantExpiryNanos().keySet()));
         return accepting;
+    }
+
+    /** Returns the subset of {@code voters} that has accepted every claim, and has seen every withdrawal. */
+    SortedSet<NodeId> upToDateVoters(Collection<NodeId> voters) {
+        SortedSet<NodeId> upToDate = votersAcceptingAllClaims(voters);
+        upToDate.removeIf(voter -> latestVoteNumbers.getOrDefault(voter, 0L) < lastChangeNumber);
+        return upToDate;
     }
 
     /** Returns whether the latest vote of {@code voter} reports that it has outlived all of {@code members}. */

@@ -425,12 +425,26 @@ public final class DowningStateMachine {
         grantor.setOwnClaims(renewal, kinds);
         SortedSet<NodeId> living = picture.census().present();
         living.removeIf(node -> !node.equals(self) && deadMembers.isDead(node));
+        if (!claims.isEmpty() && polls.isActive() && holder.hasLease(nowNanos) && standings.own() == Standing.VOTER) {
+            living.removeAll(findVotersWithoutNews(living));
+        }
         if (renewals.send(nowNanos, renewal, living, new Sink(outputs))) {
             holder.onRenewalSent(nowNanos, renewalNumber);
             if (recordedVoters.hasRecord()) {
                 confirmation.onRenewalSent(nowNanos, renewalNumber);
             }
         }
+    }
+
+    /**
+     * Returns the voters that have accepted the current claims, if they are a quorum. Otherwise, an eviction may need the
+     * proofs that their later votes carry.
+     */
+    private SortedSet<NodeId> findVotersWithoutNews(SortedSet<NodeId> living) {
+        SortedSet<NodeId> voters = Split.without(claimTracker.upToDateVoters(living), grantor.fencedMembers());
+        voters.removeAll(claimTracker.claims().keySet());
+        voters.add(self);
+        return holder.jointQuorum().isQuorum(voters) ? voters : Collections.emptySortedSet();
     }
 
     private void onVote(long nowNanos, NodeId from, LeaseMessage.Vote vote) {

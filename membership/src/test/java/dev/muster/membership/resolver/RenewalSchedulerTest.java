@@ -139,8 +139,19 @@ class RenewalSchedulerTest {
     }
 
     @Test
-    void every_renewal_with_a_claim_goes_to_all_members() {
+    void a_claim_is_not_repeated_to_the_members_that_have_accepted_it() {
         DowningHarness node = among(40);
+        node.voting.remove(others.first());
+        node.ended(others.last());
+        node.run(500);
+
+        assertThat(asked(node.run(500))).containsExactly(others.first());
+    }
+
+    @Test
+    void every_renewal_with_a_claim_goes_to_all_members_until_a_quorum_has_accepted_it() {
+        DowningHarness node = among(40);
+        node.voting.removeIf(member -> others.headSet(member).size() > 10);
 
         assertThat(asked(node.ended(others.last()))).containsAll(others.headSet(others.last()));
         assertThat(asked(node.run(500))).hasSize(38);

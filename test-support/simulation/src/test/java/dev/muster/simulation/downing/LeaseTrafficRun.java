@@ -10,6 +10,7 @@ import dev.muster.membership.downing.Standing;
 import dev.muster.membership.downing.Voter;
 import dev.muster.membership.exit.DeadMemberTracker.PortStatus;
 import dev.muster.membership.nodelease.LeaseCodec;
+import dev.muster.membership.nodelease.LeaseMessage;
 import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.resolver.DowningOutput;
 import dev.muster.membership.resolver.DowningStateMachine;
@@ -21,6 +22,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.PriorityQueue;
+import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -28,6 +30,7 @@ import java.util.TreeSet;
 import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.ToLongBiFunction;
 
 /**
  * Runs the production lease protocol on any number of nodes with drifting clocks, and counts what each one sends. Unlike
@@ -40,6 +43,13 @@ final class LeaseTrafficRun {
     final NavigableMap<NodeId, Node> running = new TreeMap<>();
     long latencyNanos = DowningWorld.MILLISECOND;
     BiPredicate<NodeId, NodeId> isCut = (from, to) -> false;
+    ToLongBiFunction<NodeId, NodeId> extraLatencyNanos = (from, to) -> 0;
+
+    /** The messages of all nodes, by type. */
+    final SortedMap<String, Long> messagesByType = new TreeMap<>();
+
+    /** The nodes that have sent a poll. */
+    final SortedSet<NodeId> collectors = new TreeSet<>();
 
     private final SplittableRandom random;
     private final PriorityQueue<Event> events =
@@ -96,11 +106,17 @@ final class LeaseTrafficRun {
         private void perform(DowningOutput output) {
             if (output instanceof DowningOutput.Send send) {
                 messages++;
+                messagesByType.merge(send.message().getClass().getSimpleName(), 1L, Long::sum);
+                if (send.message() instanceof LeaseMessage.Poll) {
+                    collectors.add(id);
+                }
                 byte[] frame = CODEC.encode(new LeaseCodec.Packet(id, send.message()));
                 Node receiver = running.get(send.to());
                 if (receiver != null && !isCut.test(id, receiver.id)) {
                     receiver.after(
-                            latencyNanos + random.nextLong(latencyNanos),
+                            latencyNanos
+                                    + random.nextLong(latencyNanos)
+                                    + extraLatencyNanos.applyAsLong(id, receiver.id),
                             now -> receiver.downing.receive(
                                     now, id, CODEC.decode(frame).message()));
                 }
@@ -212,6 +228,8 @@ final class LeaseTrafficRun {
     }
 
     void resetCounts() {
+        messagesByType.clear();
+        collectors.clear();
         for (Node node : running.values()) {
             node.messages = 0;
             node.probes = 0;

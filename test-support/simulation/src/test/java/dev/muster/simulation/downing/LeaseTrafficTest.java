@@ -10,6 +10,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Holds the lease traffic of a member to budgets that are the same at any size, which {@code -Dmuster.nodes} sets. */
 class LeaseTrafficTest {
@@ -50,7 +52,7 @@ class LeaseTrafficTest {
         report("10 s with a quarter killed");
         assertThat(run.hasOnlyRunningMembers()).isTrue();
         assertThat(run.running).hasSize(NODES - victims.size());
-        assertThat(run.meanMessages()).isLessThan(180);
+        assertThat(run.meanMessages()).isLessThan(120);
         assertThat(run.meanProbes()).isLessThan(65);
         assertNoLeaseWasLost();
     }
@@ -90,16 +92,17 @@ class LeaseTrafficTest {
         run.runFor(40 * SECOND);
 
         report("40 s with every message 2 to 4 s late");
-        assertThat(run.meanMessages()).isLessThan(40 * 25);
+        assertThat(run.meanMessages()).isLessThan(40 * 9);
         run.latencyNanos = SECOND / 1000;
         assertThat(run.secondsUntil(() -> run.running.values().stream().allMatch(Node::hasLease)))
                 .isLessThan(5);
         assertThat(run.running).hasSize(NODES);
     }
 
-    @Test
-    void no_node_gives_up_while_its_certificates_are_several_leases_late() {
-        LeaseTrafficRun small = new LeaseTrafficRun(1, 16);
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2, 3, 4, 5, 6})
+    void no_node_gives_up_while_its_certificates_are_several_leases_late(long seed) {
+        LeaseTrafficRun small = new LeaseTrafficRun(seed, 16);
 
         small.latencyNanos = 5 * SECOND;
         small.runFor(60 * SECOND);
@@ -139,11 +142,13 @@ class LeaseTrafficTest {
 
     private void report(String period) {
         System.out.printf(
-                "%d nodes, %s: a member sent %.1f messages (median %d) and %.1f probes%n",
+                "%d nodes, %s: a member sent %.1f messages (median %d) and %.1f probes; %d collectors, %s%n",
                 NODES,
                 period,
                 run.meanMessages(),
                 run.busiestFirst().get(run.running.size() / 2).messages,
-                run.meanProbes());
+                run.meanProbes(),
+                run.collectors.size(),
+                run.messagesByType);
     }
 }
