@@ -72,12 +72,10 @@ spec:
         - name: node
           image: registry.example.com/shop:1
           ports:
+            # Leases use the same number over UDP, so a NetworkPolicy should allow both protocols between these pods. UDP
+            # has no entry of its own, because patches merge ports by their number, and pods reach it without one.
             - name: muster
               containerPort: 7355
-            # Leases use the same number over UDP. A NetworkPolicy should allow both protocols between these pods.
-            - name: muster-leases
-              containerPort: 7355
-              protocol: UDP
             - name: web
               containerPort: 8080
           env:
