@@ -81,15 +81,12 @@ final class ChangeScenarios {
 
     /** The first writes activate entities and open connections, so they are not measured. */
     private void measureWrites(String cell) throws IOException, InterruptedException {
-        cluster.startLoad(settings.rate());
-        Thread.sleep(LOAD_MARGIN.toMillis());
-        cluster.stopLoad();
+        cluster.write(settings.rate() * (int) LOAD_MARGIN.toSeconds(), settings.rate());
         cluster.awaitConvergence();
 
         MessageCounts earlier = cluster.countMessages();
-        cluster.startLoad(settings.rate());
-        Thread.sleep(WRITE_TIME.toMillis());
-        int writes = cluster.stopLoad();
+        int writes = settings.rate() * (int) WRITE_TIME.toSeconds();
+        cluster.write(writes, settings.rate());
         addConvergence(cell);
         MessageCounts messages = cluster.countMessages().minus(earlier);
         report.addMessages(cell, "messages", messages);

@@ -5,7 +5,6 @@ import dev.muster.benchmarks.measure.ResultSheet;
 import dev.muster.benchmarks.process.NamedValues;
 import java.io.IOException;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** Adds the figures of one cluster to the result sheet, and prints each of them at once. Not thread safe. */
 final class ClusterReport {
@@ -41,9 +40,7 @@ final class ClusterReport {
     /** Adds the total, and prints the count of each kind and of the most frequent types. */
     void addMessages(String cell, String name, MessageCounts messages) {
         add(cell, name, (double) messages.total());
-        progress(Stream.of(MessageKind.values())
-                .map(kind -> kind.label() + " " + messages.of(kind))
-                .collect(Collectors.joining(", ", "  by kind: ", "")));
+        progress("  by kind: " + messages.describeKinds());
         progress("  most frequent: " + messages);
     }
 

@@ -195,9 +195,13 @@ final class HostedCluster implements AutoCloseable {
         jvms.get(0).ask("start-load", NamedValues.empty().with("rate", rate), commandTimeout);
     }
 
-    /** Returns the number of replicated writes since the load started. */
-    int stopLoad() throws IOException, InterruptedException {
-        return ask("stop-load").getInt("writes");
+    /** Makes {@code count} of each write of the load, at {@code rate} per second. */
+    void write(int count, int rate) throws IOException, InterruptedException {
+        jvms.get(0).ask("write", NamedValues.empty().with("count", count).with("rate", rate), commandTimeout);
+    }
+
+    void stopLoad() throws IOException, InterruptedException {
+        ask("stop-load");
     }
 
     /** Returns the results of {@link ReplicatedLoad#awaitConvergence}. */

@@ -4,6 +4,7 @@ import dev.muster.benchmarks.process.NamedValues;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Numbers of messages between nodes.
@@ -48,6 +49,12 @@ record MessageCounts(Map<String, Long> byName) {
                 .filter(count -> count.getKey().startsWith(nameOf(kind, "")))
                 .mapToLong(Map.Entry::getValue)
                 .sum();
+    }
+
+    String describeKinds() {
+        return Stream.of(MessageKind.values())
+                .map(kind -> kind.label() + " " + of(kind))
+                .collect(Collectors.joining(", "));
     }
 
     /** Lists the most frequent types. */

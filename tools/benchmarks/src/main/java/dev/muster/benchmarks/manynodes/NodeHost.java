@@ -13,7 +13,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -29,7 +28,6 @@ public final class NodeHost {
     private final Poller poller;
     private final int entities;
     private final Path dataDirectory;
-    private final AtomicInteger writes = new AtomicInteger();
     private Future<?> steadyLoad = CompletableFuture.completedFuture(null);
 
     private NodeHost(NamedValues params) {
@@ -73,18 +71,23 @@ public final class NodeHost {
                 new NodeGroup<>((port, seeds) -> MusterNode.start(port, seeds, dataDirectory), poller);
         KeyedLoad keyed = new KeyedLoad(nodes, entities, poller);
         ReplicatedLoad replicated = new ReplicatedLoad(nodes, poller);
+        Runnable write = () -> {
+            keyed.incrementAnyEntity();
+            replicated.write();
+        };
         return clusterCommands(nodes)
                 .on("increment-all", request -> {
                     keyed.incrementAllEntities();
                     return NamedValues.empty();
                 })
-                .on(
-                        "start-load",
-                        request -> startLoad(request.getInt("rate"), () -> {
-                            keyed.incrementAnyEntity();
-                            replicated.write();
-                            writes.incrementAndGet();
-                        }))
+                .on("write", request -> {
+                    for (int count = 0; count < request.getInt("count"); count++) {
+                        write.run();
+                        Thread.sleep(1000 / request.getInt("rate"));
+                    }
+                    return NamedValues.empty();
+                })
+                .on("start-load", request -> startLoad(request.getInt("rate"), write))
                 .on("stop-load", request -> stopLoad())
                 .on("converge", request -> replicated.awaitConvergence())
                 .on("audit", request -> keyed.audit());
@@ -127,7 +130,7 @@ public final class NodeHost {
         if (!loadThread.submit(() -> load.cancel(false)).get()) {
             load.get();
         }
-        return NamedValues.empty().with("writes", writes.getAndSet(0));
+        return NamedValues.empty();
     }
 
     static String formatPorts(List<Integer> ports) {
