@@ -65,9 +65,10 @@ class MessageBudgetTest {
         }
 
         assertSoftly(softly -> steps.forEach((name, step) -> {
-            for (MessageKind kind : MessageKind.values()) {
-                long allowed = BUDGETS.get(name).get(kind.ordinal())
-                        + Math.round(step.seconds() * PER_SECOND.get(kind.ordinal()));
+            for (int index = 0; index < PER_SECOND.size(); index++) {
+                MessageKind kind = List.of(MessageKind.values()).get(index);
+                long allowed = BUDGETS.get(name).get(index)
+                        + Math.round(step.seconds() * PER_SECOND.get(index));
                 softly.assertThat(step.messages().of(kind))
                         .as("%s messages of a %s", kind.label(), name)
                         .isBetween(kind == MessageKind.LEASES ? 1 : 0L, allowed);

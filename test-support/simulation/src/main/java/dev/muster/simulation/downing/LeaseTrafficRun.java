@@ -29,18 +29,24 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.ToLongBiFunction;
 
 /**
  * Runs the production lease protocol on any number of nodes with drifting clocks, and counts what each one sends. Unlike
- * {@link DowningWorld}, it does not model gossip: a change of membership reaches every node within a second.
+ * {@link DowningWorld}, it does not model gossip: a change of membership reaches every node within a second. Other protocols can
+ * share its {@link Processor}s.
  */
-final class LeaseTrafficRun {
+public final class LeaseTrafficRun {
     static final long SECOND = 1_000 * DowningWorld.MILLISECOND;
     private static final LeaseCodec CODEC = new LeaseCodec("simulation");
 
     final NavigableMap<NodeId, Node> running = new TreeMap<>();
+
+    /** Whether lease messages pass the others on a processor. */
+    public boolean areLeasesUrgent = true;
+
     long latencyNanos = DowningWorld.MILLISECOND;
     BiPredicate<NodeId, NodeId> isCut = (from, to) -> false;
     ToLongBiFunction<NodeId, NodeId> extraLatencyNanos = (from, to) -> 0;
@@ -64,21 +70,56 @@ final class LeaseTrafficRun {
 
     private record Event(long dueNanos, long sequence, Runnable action) {}
 
-    final class Node {
-        final NodeId id = new NodeId("10.0." + nodeCount / 250 + "." + nodeCount % 250, 7355, random.nextLong());
+    /** A member. */
+    public final class Node {
+        public final NodeId id = new NodeId("10.0." + nodeCount / 250 + "." + nodeCount % 250, 7355, random.nextLong());
         private final double clockRate = 1 + random.nextDouble(-0.05, 0.05);
         private final DowningStateMachine downing =
                 new DowningStateMachine(id, DowningSettings.lan(), clockNanos(), PlantedFaults.NONE);
-        long messages;
+        public Processor processor = new Processor(0);
+        public long messages;
         long probes;
-        boolean hasLostLease;
+        public boolean hasLostLease;
         private Picture seen = Picture.EMPTY;
 
         private long clockNanos() {
             return (long) (nowNanos * clockRate);
         }
 
-        boolean hasLease() {
+        /** Returns the members that this node has heard of, and that are not down. */
+        public SortedSet<NodeId> members() {
+            return seen.census().present();
+        }
+
+        /** Sends a message of another protocol. {@code onArrival} runs once the receiver has handled it. */
+        public void sendBulk(NodeId to, Runnable onArrival) {
+            send(to, false, receiver -> onArrival.run());
+        }
+
+        private void send(NodeId to, boolean isUrgent, Consumer<Node> onArrival) {
+            long sendingNanos = processor.charge(nowNanos, isUrgent);
+            Node receiver = running.get(to);
+            if (receiver == null || isCut.test(id, to)) {
+                return;
+            }
+            Runnable handle = () -> {
+                if (running.containsKey(to)) {
+                    onArrival.accept(receiver);
+                }
+            };
+            schedule(
+                    sendingNanos + latencyNanos + random.nextLong(latencyNanos) + extraLatencyNanos.applyAsLong(id, to),
+                    () -> {
+                        long receivingNanos = receiver.processor.charge(nowNanos, isUrgent);
+                        if (receivingNanos == 0) {
+                            handle.run();
+                        } else {
+                            schedule(receivingNanos, handle);
+                        }
+                    });
+        }
+
+        public boolean hasLease() {
             return downing.hasLease(clockNanos());
         }
 
@@ -111,15 +152,15 @@ final class LeaseTrafficRun {
                     collectors.add(id);
                 }
                 byte[] frame = CODEC.encode(new LeaseCodec.Packet(id, send.message()));
-                Node receiver = running.get(send.to());
-                if (receiver != null && !isCut.test(id, receiver.id)) {
-                    receiver.after(
-                            latencyNanos
-                                    + random.nextLong(latencyNanos)
-                                    + extraLatencyNanos.applyAsLong(id, receiver.id),
-                            now -> receiver.downing.receive(
-                                    now, id, CODEC.decode(frame).message()));
-                }
+                send(
+                        send.to(),
+                        areLeasesUrgent,
+                        receiver -> receiver.downing
+                                .receive(
+                                        receiver.clockNanos(),
+                                        id,
+                                        CODEC.decode(frame).message())
+                                .forEach(receiver::perform));
             } else if (output instanceof DowningOutput.ProbePort probe) {
                 probes++;
                 PortStatus status = running.containsKey(probe.node()) ? PortStatus.OPEN : PortStatus.REFUSED;
@@ -142,7 +183,7 @@ final class LeaseTrafficRun {
     }
 
     /** Starts a cluster of voters, and runs it until its traffic has settled. */
-    LeaseTrafficRun(long seed, int size) {
+    public LeaseTrafficRun(long seed, int size) {
         random = new SplittableRandom(seed);
         for (int index = 0; index < size; index++) {
             Node node = addNode();
@@ -175,7 +216,7 @@ final class LeaseTrafficRun {
     }
 
     /** Ends processes, which closes the liveness connections to them. */
-    void kill(Collection<NodeId> victims) {
+    public void kill(Collection<NodeId> victims) {
         victims.forEach(running::remove);
         for (Node node : running.values()) {
             SortedSet<NodeId> watched = new TreeSet<>(node.downing.livenessConnectionTargets());
@@ -223,11 +264,20 @@ final class LeaseTrafficRun {
         });
     }
 
-    boolean hasOnlyRunningMembers() {
+    /** Returns the running nodes in the order of their ids. */
+    public List<Node> nodes() {
+        return List.copyOf(running.values());
+    }
+
+    public long nowNanos() {
+        return nowNanos;
+    }
+
+    public boolean hasOnlyRunningMembers() {
         return members.keySet().equals(running.keySet());
     }
 
-    void resetCounts() {
+    public void resetCounts() {
         messagesByType.clear();
         collectors.clear();
         for (Node node : running.values()) {
@@ -258,11 +308,11 @@ final class LeaseTrafficRun {
                 .orElseThrow();
     }
 
-    private void schedule(long delayNanos, Runnable action) {
+    public void schedule(long delayNanos, Runnable action) {
         events.add(new Event(nowNanos + delayNanos, sequence++, action));
     }
 
-    void runFor(long durationNanos) {
+    public void runFor(long durationNanos) {
         long endNanos = nowNanos + durationNanos;
         while (events.element().dueNanos() <= endNanos) {
             Event event = events.remove();
