@@ -41,7 +41,6 @@ public final class NodeHost {
         NamedValues params = NamedValues.parse(arguments[0]);
         System.setProperty("muster.bench.log", params.getString("log"));
         System.setProperty("logback.configurationFile", "warnings.xml");
-        countMessages();
         NodeHost host = new NodeHost(params);
         if (Boolean.parseBoolean(params.getString("tuned"))) {
             Future<?> unused = host.healthThread.scheduleWithFixedDelay(
@@ -67,6 +66,7 @@ public final class NodeHost {
     }
 
     private ChildCommandServer musterCommands() {
+        countMessages();
         NodeGroup<MusterNode> nodes =
                 new NodeGroup<>((port, seeds) -> MusterNode.start(port, seeds, dataDirectory), poller);
         KeyedLoad keyed = new KeyedLoad(nodes, entities, poller);

@@ -51,14 +51,12 @@ record PekkoNode(ActorSystem system, ClusterSharding sharding) implements Hosted
         Map<String, Object> settings = new HashMap<>();
         settings.put("pekko.cluster.jmx.multi-mbeans-in-same-jvm", true);
         settings.put("pekko.cluster.configuration-compatibility-check.checkers.muster-downing", "");
-        for (String path : List.of("pekko.library-extensions", "pekko.remote.artery.advanced.instruments")) {
-            settings.put(
-                    path,
-                    ConfigFactory.load().getStringList(path).stream()
-                            .filter(className -> !className.startsWith("dev.muster.")
-                                    || className.equals(MessageCounter.class.getName()))
-                            .toList());
-        }
+        settings.put("pekko.remote.artery.advanced.instruments", List.of(MessageCounter.class.getName()));
+        settings.put(
+                "pekko.library-extensions",
+                ConfigFactory.load().getStringList("pekko.library-extensions").stream()
+                        .filter(className -> !className.startsWith("dev.muster."))
+                        .toList());
         return ConfigFactory.parseMap(settings);
     }
 
