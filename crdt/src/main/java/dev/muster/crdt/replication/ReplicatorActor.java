@@ -15,9 +15,11 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.threads.NodeThreads;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -78,6 +80,7 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     private final CompletableFuture<Done> stopped;
     private final Replicator replicator;
     private final Map<NodeId, ActorRef<Command>> remoteReplicators = new HashMap<>();
+    private final Set<NodeId> identified = new HashSet<>();
     private final Map<Long, NodeId> membersByUid = new HashMap<>();
 
     private final PendingPromises promises;
@@ -501,6 +504,7 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
         replicator.onMembershipEvent(System.nanoTime(), event);
         isDowned |= event instanceof MembershipEvent.Downed && event.node().equals(self);
         remoteReplicators.keySet().retainAll(knownMembers.current());
+        identified.retainAll(knownMembers.current());
         membersByUid.clear();
         knownMembers.current().forEach(node -> membersByUid.put(node.uid(), node));
         dependencies.presence.onMembershipEvent(System.nanoTime(), event);
@@ -538,35 +542,36 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     private void send(AddressedMessage outgoing) {
         stats.sent.increment();
         recordWorkUnlessRoutine(outgoing.message());
-        remoteReplicators
-                .computeIfAbsent(outgoing.to(), this::resolveRemoteReplicator)
-                .tell(new Envelope(self.uid(), outgoing.to().uid(), outgoing.message()));
+        ActorRef<Command> peer = remoteReplicators.computeIfAbsent(outgoing.to(), this::resolveRemoteReplicator);
+        peer.tell(new Envelope(self.uid(), outgoing.to().uid(), outgoing.message()));
+        if (outgoing.message() instanceof ReplicationMessage.Deltas && identified.add(outgoing.to())) {
+            identify(outgoing.to(), peer);
+        }
     }
 
-    /**
-     * Resolves another node's replicator by path. That reaches any incarnation at the address, so the envelope carries
-     * the intended uid. Pekko compresses frequently used recipients only for exact references, so this method also
-     * requests the exact reference in the background.
-     */
+    /** A path reaches any incarnation at the address, so the envelope carries the intended uid. */
     private ActorRef<Command> resolveRemoteReplicator(NodeId node) {
         String path = getContext().getSystem().address().protocol() + "://"
                 + getContext().getSystem().name() + "@" + node.address() + "/system/" + NAME;
-        ActorRef<Command> peer = ActorRefResolver.get(getContext().getSystem()).resolveActorRef(path);
+        return ActorRefResolver.get(getContext().getSystem()).resolveActorRef(path);
+    }
+
+    /** Requests the exact reference of a frequent recipient, because Pekko compresses only those. */
+    private void identify(NodeId node, ActorRef<Command> peer) {
         getContext()
                 .pipeToSelf(
                         Patterns.ask(Adapter.toClassic(peer), new Identify(node.uid()), IDENTIFY_TIMEOUT),
                         (reply, failure) -> new PeerIdentified(
                                 node,
                                 reply instanceof ActorIdentity identity ? identity.getActorRef() : Optional.empty()));
-        return peer;
     }
 
-    /** Caches the exact reference. If there is none, the entry is removed so that the next send repeats the lookup. */
+    /** Caches the exact reference. If there is none, the next batch repeats the lookup. */
     private Behavior<Command> onPeerIdentified(PeerIdentified peer) {
         peer.actor()
                 .ifPresentOrElse(
                         actor -> remoteReplicators.replace(peer.node(), Adapter.toTyped(actor)),
-                        () -> remoteReplicators.remove(peer.node()));
+                        () -> identified.remove(peer.node()));
         return Behaviors.same();
     }
 }
