@@ -12,7 +12,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
-import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -75,6 +74,9 @@ final class CrdtAntiEntropy {
     /** The budget has a summary left unless this time is more than a summary interval ahead. */
     private long budgetUsedUntilNanos;
 
+    /** Until this time, further changes of the members are likely, and would undo an agreement. */
+    private long settlesAtNanos;
+
     private long nextComparisonNanos;
     private boolean isComparisonDue;
     private long comparisonsSinceDigests;
@@ -115,26 +117,16 @@ final class CrdtAntiEntropy {
     /**
      * Schedules the summaries that restore the agreement. Others wait for a node that has not caught up and for the first
      * member, so these two never delay theirs.
-     *
-     * @param mayLackData whether the change can have left this node or the neighbor without some of the other's data
      */
-    void onMembersChanged(long nowNanos, Collection<Neighbor> neighbors, Predicate<Neighbor> mayLackData) {
+    void onMembersChanged(long nowNanos, Collection<Neighbor> neighbors) {
         memberFactor = intervalFactor(neighbors.size());
         peerFactor = intervalFactor(
                 neighbors.stream().filter(neighbor -> neighbor.isPeer).count());
+        settlesAtNanos = nowNanos + (memberFactor - 1) * summaryIntervalNanos;
         for (Neighbor neighbor : neighbors) {
-            if (memberFactor == 1
-                    || isAwaited()
-                    || mayLackData.test(neighbor)
-                    || (neighbor.isPeer && neighbor.mayDiffer)) {
+            // A peer that is due already keeps its place in the rotation.
+            if (memberFactor == 1 || neighbor.nextSummaryNanos - nowNanos > 0) {
                 neighbor.scheduleSummaryNow(nowNanos);
-                continue;
-            }
-            long dueNanos =
-                    nowNanos + (memberFactor - 1) * summaryIntervalNanos + random.nextLong(summaryIntervalNanos);
-            // Frequent changes must not keep peers from comparing their data.
-            if (!neighbor.isPeer || dueNanos - neighbor.nextSummaryNanos < 0) {
-                neighbor.nextSummaryNanos = dueNanos;
             }
         }
     }
@@ -173,10 +165,12 @@ final class CrdtAntiEntropy {
             nextComparisonNanos = nowNanos;
         }
         isComparisonDue = nextComparisonNanos == nowNanos;
+        boolean isSettled = nowNanos - settlesAtNanos >= 0;
         if (memberFactor > 1 && budgetUsedUntilNanos - nowNanos < summaryIntervalNanos) {
             neighborInTurn = neighbors.stream()
                     .filter(neighbor -> isDue(nowNanos, neighbor) && !isExempt(neighbor))
-                    .filter(neighbor -> isComparisonDue || isKnownToDisagree(neighbor) || mustGetInSync(neighbor))
+                    .filter(neighbor -> (isComparisonDue && neighbor.isPeer)
+                            || (isSettled && (isKnownToDisagree(neighbor) || mustGetInSync(neighbor))))
                     .min(Comparator.comparing((Neighbor neighbor) -> !isKnownToDisagree(neighbor))
                             .thenComparingLong(neighbor -> neighbor.nextSummaryNanos - nowNanos))
                     .orElse(null);

@@ -146,10 +146,7 @@ public final class DataTransfers {
         int missing = 0;
         for (int shard = 0; shard < Key.SHARDS; shard++) {
             if (!request.contexts.get(shard).leq(peer.queue.heldDots(shard))) {
-                peer.reports.shardsToQuery.set(shard);
-                if (!peer.isLink) {
-                    peer.backlog.add(shard, request.contexts.get(shard));
-                }
+                peer.ensureDelivery(shard, request.contexts.get(shard));
                 missing++;
             }
         }

@@ -103,6 +103,23 @@ final class Neighbor {
                 && reports.awaitedShards().isEmpty();
     }
 
+    /**
+     * Hurries dots that a caller waits for. The neighbor is asked for those that are not on their way from this node,
+     * because it has probably received them from another.
+     */
+    void ensureDelivery(int shard, CausalContext dots) {
+        if (dots.leq(queue.seenDots(shard))) {
+            return;
+        }
+        queue.skipGap();
+        if (!queue.willHave(shard, dots)) {
+            reports.shardsToQuery.set(shard);
+            if (!isLink) {
+                backlog.add(shard, dots);
+            }
+        }
+    }
+
     void markMayDiffer() {
         mayDiffer = true;
         quietRounds = 0;

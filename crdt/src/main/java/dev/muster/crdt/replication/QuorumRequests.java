@@ -81,12 +81,7 @@ final class QuorumRequests {
          */
         void scheduleQueries(Neighbor neighbor) {
             for (int shard = 0; shard < localWrites.size(); shard++) {
-                if (!localWrites.get(shard).leq(neighbor.queue.seenDots(shard))) {
-                    neighbor.reports.shardsToQuery.set(shard);
-                    if (!neighbor.isLink) {
-                        neighbor.backlog.add(shard, localWrites.get(shard));
-                    }
-                }
+                neighbor.ensureDelivery(shard, localWrites.get(shard));
             }
         }
 
@@ -159,9 +154,7 @@ final class QuorumRequests {
         Flush flush = new Flush(nowNanos + retransmitNanos / 2, requestId, deadlineNanos, level, written);
         waiting.put(requestId, flush);
         // A neighbor that is not a link acknowledges only what has been sent to it directly.
-        neighbors.stream()
-                .filter(neighbor -> !neighbor.isLink && !neighbor.queue.willHave(written))
-                .forEach(flush::scheduleQueries);
+        neighbors.stream().filter(neighbor -> !neighbor.isLink).forEach(flush::scheduleQueries);
     }
 
     boolean isWaiting() {

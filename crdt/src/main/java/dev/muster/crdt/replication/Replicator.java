@@ -22,7 +22,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
@@ -121,10 +120,7 @@ public final class Replicator {
         }
         lastMembers = new TreeMap<>(members);
         Set<NodeId> nodes = members.keySet();
-        boolean hasDeparture = neighbors.keySet().retainAll(nodes);
-        Set<NodeId> formerNeighbors = new TreeSet<>(neighbors.keySet());
-        Set<NodeId> formerPeers = new TreeSet<>();
-        peers.forEach(peer -> formerPeers.add(peer.node));
+        neighbors.keySet().retainAll(nodes);
         for (NodeId node : nodes) {
             if (!node.equals(self)) {
                 neighbors.computeIfAbsent(
@@ -141,11 +137,7 @@ public final class Replicator {
         peers = neighbors.values().stream().filter(neighbor -> neighbor.isPeer).toList();
         router.updateLinks();
         garbageCollector.onMembersChanged(nowNanos, agreement.onMembersChanged(nowNanos));
-        antiEntropy.onMembersChanged(
-                nowNanos,
-                neighbors.values(),
-                neighbor -> !formerNeighbors.contains(neighbor.node)
-                        || (neighbor.isPeer && (hasDeparture || !formerPeers.contains(neighbor.node))));
+        antiEntropy.onMembersChanged(nowNanos, neighbors.values());
         join.onMembersChanged(nodes);
         durableWriter.onMembersChanged(members);
         expiry.setPrefixes(members.values().stream()
@@ -201,7 +193,10 @@ public final class Replicator {
             CausalContext written = CausalContext.of(self.uid(), lastAnnouncedSequences[shardNumber] + 1, last);
             router.route(shardNumber, written);
             if (isStopping) {
-                peers.forEach(peer -> peer.queue.addPending(shardNumber, written));
+                for (Neighbor peer : peers) {
+                    peer.queue.addPending(shardNumber, written);
+                    peer.queue.skipGap();
+                }
             }
             garbageCollector.onLocalWrite(shardNumber, written);
             lastAnnouncedSequences[shardNumber] = last;
@@ -528,7 +523,7 @@ public final class Replicator {
     }
 
     private void sendDueBatches(long nowNanos, Neighbor to, List<AddressedMessage> outgoing) {
-        if (isStopping || to.queue.heldNanos(nowNanos) == 0) {
+        if (to.queue.heldNanos(nowNanos) == 0) {
             send(to, to.queue.takeBatches(nowNanos), outgoing);
         }
     }

@@ -165,17 +165,11 @@ final class SendQueue {
         return true;
     }
 
-    /** Returns whether these dots of each shard have all been observed, sent or queued. */
-    boolean willHave(List<CausalContext> dotsByShard) {
-        for (int shard = 0; shard < dotsByShard.size(); shard++) {
-            CausalContext unseen = dotsByShard.get(shard).subtract(seenDots(shard));
-            if (!unseen.isEmpty()
-                    && !unseen.subtract(inFlightDots(shard))
-                            .leq(pendingByShard.getOrDefault(shard, CausalContext.EMPTY))) {
-                return false;
-            }
-        }
-        return true;
+    /** Returns whether each of the dots has been observed, sent or queued. */
+    boolean willHave(int shard, CausalContext dots) {
+        return dots.subtract(seenDots(shard))
+                .subtract(inFlightDots(shard))
+                .leq(pendingByShard.getOrDefault(shard, CausalContext.EMPTY));
     }
 
     boolean isTransferring(int shard) {

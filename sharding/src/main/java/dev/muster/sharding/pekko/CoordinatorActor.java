@@ -346,7 +346,7 @@ final class CoordinatorActor extends DDataShardCoordinator {
                 moved.add(shard);
             }
             if (hasMoved || state().rememberEntities()) {
-                region.tell(new ShardRegion.StartEntity(shard), ignoreRef);
+                region.tell(new ShardRegion.StartEntity(shard), ActorRef.noSender());
             }
         });
         if (!moved.isEmpty()) {
