@@ -39,7 +39,7 @@ class ThrottledClusterIT {
     private static final double QUOTA = 0.3;
     private static final int OVERLOAD = 5;
     private static final int ENTITIES = 512;
-    private static final Duration WARM_UP = Duration.ofSeconds(40);
+    private static final Duration WARM_UP = Duration.ofSeconds(60);
     private static final Duration CAPACITY_TIME = Duration.ofSeconds(20);
     private static final Duration OVERLOAD_TIME = Duration.ofSeconds(Long.getLong("throttled.seconds", 300));
 
@@ -114,7 +114,7 @@ class ThrottledClusterIT {
         static final AtomicLong PENDING = new AtomicLong();
         static final AtomicBoolean IS_RUNNING = new AtomicBoolean();
 
-        private static final int WAITING_CALLERS = 64;
+        private static final int WAITING_CALLERS = 1024;
 
         private Load() {}
 
