@@ -191,6 +191,7 @@ final class MemberStateUpdater {
         long maxTimeoutNanos = (long)
                 (state.minSuspicionTimeoutNanos() * state.settings.suspicion().factor());
         return state.isEnabled(SwimRule.SELF_DOUBT)
+                && state.peerCount() > 1
                 && state.health.score() >= MIN_DOUBTFUL_HEALTH_SCORE
                 && localMember.hasRefutedSince(nowNanos - 2 * maxTimeoutNanos)
                 && suspect.suspectingNodes()

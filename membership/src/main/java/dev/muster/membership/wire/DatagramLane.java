@@ -238,6 +238,8 @@ public final class DatagramLane {
 
     private byte[] encode(
             long nowNanos, Link link, SentFrame sent, byte[] key, int part, int partCount, byte[] payload) {
+        // The member's key was lost with its first packet, so it must use Artery once more.
+        boolean lacksKey = link.key.length == 0 && link.highestReceivedDatagram > 0;
         return new LanePacket(
                         self,
                         link.member.uid(),
@@ -245,7 +247,7 @@ public final class DatagramLane {
                         link.highestReceived,
                         link.highestReceivedDatagram,
                         sent.needsAnswer,
-                        isOverdue(nowNanos, link),
+                        lacksKey || isOverdue(nowNanos, link),
                         key,
                         part,
                         partCount,

@@ -30,6 +30,7 @@ class DatagramLaneTest {
         final List<byte[]> datagrams = new ArrayList<>();
         int arteryPackets;
         boolean losesSentDatagrams;
+        boolean losesArteryPackets;
 
         End(NodeId id) {
             this.id = id;
@@ -47,7 +48,9 @@ class DatagramLaneTest {
         @Override
         public void sendOverArtery(NodeId to, byte[] packet) {
             arteryPackets++;
-            transmit(to, packet, false);
+            if (!losesArteryPackets) {
+                transmit(to, packet, false);
+            }
         }
 
         void receive(byte[] packet, boolean isDatagram) {
@@ -153,6 +156,27 @@ class DatagramLaneTest {
 
         assertThat(answerer.frames).isEmpty();
         assertThat(answerer.datagrams.size() + answerer.arteryPackets).isZero();
+    }
+
+    @Test
+    void a_key_that_was_lost_with_its_packet_is_sent_again() {
+        for (End end : List.of(asker, answerer)) {
+            end.lane.setMembers(List.of());
+        }
+        asker.lane.setMembers(List.of(answerer.id));
+        answerer.lane.setMembers(List.of(asker.id));
+        answerer.lane.send(nowMillis * MILLIS, asker.id, new byte[1], Mode.ONE_WAY);
+        run(50);
+        asker.losesArteryPackets = true;
+        ask(1);
+        asker.losesArteryPackets = false;
+
+        ask(4);
+        resetCounts();
+        ask(4);
+
+        assertThat(asker.frames).hasSize(4);
+        assertThat(asker.arteryPackets + answerer.arteryPackets).isZero();
     }
 
     @Test

@@ -9,6 +9,7 @@ import dev.muster.membership.Membership;
 import dev.muster.membership.MembershipHealth;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.PeerHealth;
+import dev.muster.membership.wire.LaneCounters;
 import dev.muster.persistence.health.JournalMetrics;
 import dev.muster.persistence.health.StoreFault;
 import dev.muster.persistence.health.StoreHealth;
@@ -173,6 +174,16 @@ public final class NodeMetrics {
                 "muster_lease_seconds",
                 "Time left on the node lease; at 0 the node serves no entities.",
                 toSeconds(node.lease().left()));
+        LaneCounters lane = LaneCounters.of(node.system());
+        add(
+                "muster_lease_packets_total",
+                "Packets that renew leases; TCP takes over where UDP is blocked or late.",
+                "event",
+                new TreeMap<>(Map.of(
+                        "sent-udp", lane.datagramsSent().sum(),
+                        "sent-tcp", lane.arteryFramesSent().sum(),
+                        "received-udp", lane.datagramsReceived().sum(),
+                        "dropped-udp", lane.datagramsDropped().sum())));
     }
 
     private void addFailureDetectorMetrics(Membership membership) {

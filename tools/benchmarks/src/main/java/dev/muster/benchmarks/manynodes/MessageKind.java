@@ -20,7 +20,12 @@ enum MessageKind {
     static MessageKind of(Class<?> message, String receiver) {
         String name = message.getName();
         if (name.endsWith(".ControlFrame")) {
-            return receiver.contains("swim") ? SWIM : receiver.contains("formation") ? GOSSIP : LEASES;
+            return switch (receiver) {
+                case "downingProvider" -> LEASES;
+                case "muster-swim" -> SWIM;
+                case "muster-formation" -> GOSSIP;
+                default -> OTHER;
+            };
         }
         if (name.startsWith("dev.muster.crdt.")) {
             return REPLICATION;

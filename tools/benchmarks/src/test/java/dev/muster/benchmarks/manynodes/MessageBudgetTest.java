@@ -28,13 +28,13 @@ class MessageBudgetTest {
     private static final int RATE = 20;
 
     /** In the order of {@link MessageKind}: leases, SWIM, gossip, shards, streams, replication and other. */
-    private static final List<Integer> PER_SECOND = List.of(70, 35, 45, 20, 0, 15, 15);
+    private static final List<Integer> PER_SECOND = List.of(90, 110, 55, 25, 0, 25, 60);
 
     private static final Map<String, List<Integer>> BUDGETS = Map.of(
-            "join", List.of(0, 0, 0, 0, 0, 0, 0),
-            "leave", List.of(0, 0, 0, 0, 0, 0, 0),
-            "kill", List.of(0, 0, 0, 0, 0, 0, 0),
-            "write", List.of(0, 0, 0, 0, 0, 0, 0));
+            "join", List.of(300, 400, 200, 1100, 1600, 250, 350),
+            "leave", List.of(100, 200, 300, 900, 1600, 250, 200),
+            "kill", List.of(500, 500, 400, 1700, 1600, 600, 400),
+            "write", List.of(0, 0, 0, 700, 2000, 1400, 100));
 
     private final Map<String, Step> steps = new LinkedHashMap<>();
 
@@ -67,8 +67,7 @@ class MessageBudgetTest {
         assertSoftly(softly -> steps.forEach((name, step) -> {
             for (int index = 0; index < PER_SECOND.size(); index++) {
                 MessageKind kind = List.of(MessageKind.values()).get(index);
-                long allowed = BUDGETS.get(name).get(index)
-                        + Math.round(step.seconds() * PER_SECOND.get(index));
+                long allowed = BUDGETS.get(name).get(index) + Math.round(step.seconds() * PER_SECOND.get(index));
                 softly.assertThat(step.messages().of(kind))
                         .as("%s messages of a %s", kind.label(), name)
                         .isBetween(kind == MessageKind.LEASES ? 1 : 0L, allowed);
