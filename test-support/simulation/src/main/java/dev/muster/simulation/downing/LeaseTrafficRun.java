@@ -11,6 +11,7 @@ import dev.muster.membership.downing.Voter;
 import dev.muster.membership.exit.DeadMemberTracker.PortStatus;
 import dev.muster.membership.nodelease.LeaseCodec;
 import dev.muster.membership.nodelease.LeaseMessage;
+import dev.muster.membership.nodelease.LeasePolls;
 import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.resolver.DowningOutput;
 import dev.muster.membership.resolver.DowningStateMachine;
@@ -18,6 +19,7 @@ import dev.muster.membership.rules.PlantedFaults;
 import dev.muster.membership.swim.Isolation;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
@@ -40,6 +42,8 @@ import java.util.function.ToLongBiFunction;
  */
 public final class LeaseTrafficRun {
     static final long SECOND = 1_000 * DowningWorld.MILLISECOND;
+    private static final int MAX_SIZE_OF_COLD_START = 100;
+    private static final LeaseMessage BALLOT = new LeaseMessage.Ballot(1, false, 0, 0, List.of(), 0, 0);
     private static final LeaseCodec CODEC = new LeaseCodec("simulation");
 
     final NavigableMap<NodeId, Node> running = new TreeMap<>();
@@ -191,9 +195,23 @@ public final class LeaseTrafficRun {
         }
         record = new ClusterRecord(1, 1, new TreeSet<>(members.keySet()), List.of());
         publishView();
+        if (size > MAX_SIZE_OF_COLD_START) {
+            schedule(0, this::introduceCollector);
+        }
         running.values().forEach(node -> node.after(SECOND, now -> node.downing.onStoreReply(now, record)));
         runFor(6 * SECOND);
         resetCounts();
+    }
+
+    /** Voters that have heard from nobody would each begin to poll. A real cluster grows, and so has a collector. */
+    private void introduceCollector() {
+        NodeId collector = Collections.min(running.keySet(), Comparator.comparingLong(LeasePolls::numberBase));
+        for (Node node : running.values()) {
+            node.seeLatestView(node.clockNanos()).forEach(node::perform);
+            if (!node.id.equals(collector)) {
+                node.downing.receive(node.clockNanos(), collector, BALLOT).forEach(node::perform);
+            }
+        }
     }
 
     private Node addNode() {
