@@ -47,6 +47,7 @@ public final class BenchOptions {
             "timeout",
             "limit",
             "percent",
+            "jvm",
             "megabytes",
             "shards",
             "stores",
