@@ -34,6 +34,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.ToLongBiFunction;
+import java.util.stream.Stream;
 
 /**
  * Runs the production lease protocol on any number of nodes with drifting clocks, and counts what each one sends. Unlike
@@ -207,11 +208,18 @@ public final class LeaseTrafficRun {
     private void introduceCollector() {
         NodeId collector = Collections.min(running.keySet(), Comparator.comparingLong(LeasePolls::numberBase));
         for (Node node : running.values()) {
-            node.seeLatestView(node.clockNanos()).forEach(node::perform);
             if (!node.id.equals(collector)) {
-                node.downing.receive(node.clockNanos(), collector, BALLOT).forEach(node::perform);
+                Census pair = Census.of(
+                        Stream.of(collector, node.id).map(members::get).toList());
+                node.downing.onViewChanged(node.clockNanos(), pictureOf(pair));
+                node.downing.receive(node.clockNanos(), collector, BALLOT);
             }
+            node.seeLatestView(node.clockNanos()).forEach(node::perform);
         }
+    }
+
+    private Picture pictureOf(Census census) {
+        return new Picture(census, accusations, new TreeSet<>(), new TreeMap<>(), Isolation.CONNECTED);
     }
 
     private Node addNode() {
@@ -273,8 +281,7 @@ public final class LeaseTrafficRun {
     /** The changes of one moment arrive together, as they do in one gossip message. */
     private void publishView() {
         schedule(0, () -> {
-            Picture next = new Picture(
-                    Census.of(members.values()), accusations, new TreeSet<>(), new TreeMap<>(), Isolation.CONNECTED);
+            Picture next = pictureOf(Census.of(members.values()));
             if (!next.equals(picture)) {
                 picture = next;
                 running.values().forEach(node -> node.after(random.nextLong(SECOND), node::seeLatestView));
