@@ -19,7 +19,8 @@ public interface Feed<T> extends LivePublisher<Update<T>> {
     LivePublisher<Update<T>> after(FeedPosition position);
 
     /**
-     * Returns a publisher of the events of an entity after a sequence number; 0 means all of them. For a topic, use
+     * Returns a publisher of the events of an entity after a sequence number; 0 means all of them. Unlike a
+     * position, a number does not reveal that a restore has lost its event. For a topic, use
      * {@link #after(FeedPosition)}.
      *
      * @throws IllegalArgumentException if the number is negative

@@ -7,7 +7,8 @@ import java.util.regex.Pattern;
 /**
  * A position in a {@link Feed}. Its {@linkplain #toString text form} is short and safe to use in a URL or a header.
  *
- * @param epoch identifies one period in which a topic was in memory; 0 for the events of an entity
+ * @param epoch identifies one period in which a topic was in memory. For the events of an entity, it is 0 until
+ *     the store is restored from a backup, and changes with each restore
  * @param sequenceNr increases within an epoch, but not always by one. For an event, it is the number in the journal
  */
 public record FeedPosition(long epoch, long sequenceNr) {

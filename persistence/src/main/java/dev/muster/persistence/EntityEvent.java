@@ -24,6 +24,8 @@ import org.jspecify.annotations.Nullable;
  * @param event the event, or null for a gap
  * @param context the keys of the request context that the entity has stored with the event, such as the user. It is
  *     empty for an event that is read directly from an {@link EventLog}
+ * @param history identifies the last restore of the store before the event was stored, or is 0 if there was none. A
+ *     restore assigns the sequence numbers of lost events again
  */
 public record EntityEvent<V>(
         String persistenceId,
@@ -31,7 +33,19 @@ public record EntityEvent<V>(
         Instant storedAt,
         EventOffset offset,
         @Nullable V event,
-        Map<String, String> context) {
+        Map<String, String> context,
+        long history) {
+    /** Creates an event of a store that was never restored. */
+    public EntityEvent(
+            String persistenceId,
+            long sequenceNr,
+            Instant storedAt,
+            EventOffset offset,
+            @Nullable V event,
+            Map<String, String> context) {
+        this(persistenceId, sequenceNr, storedAt, offset, event, context, 0);
+    }
+
     /** Creates an event without a request context. */
     public EntityEvent(String persistenceId, long sequenceNr, Instant storedAt, EventOffset offset, @Nullable V event) {
         this(persistenceId, sequenceNr, storedAt, offset, event, Map.of());
@@ -41,7 +55,7 @@ public record EntityEvent<V>(
     public EntityEvent<V> withContext(Map<String, String> newContext) {
         return newContext.equals(context)
                 ? this
-                : new EntityEvent<>(persistenceId, sequenceNr, storedAt, offset, event, newContext);
+                : new EntityEvent<>(persistenceId, sequenceNr, storedAt, offset, event, newContext, history);
     }
 
     /**
@@ -70,19 +84,19 @@ public record EntityEvent<V>(
     }
 
     /**
-     * Returns a key for deduplication, such as {@code Order|17#3}. It consists of the persistence id and the sequence
-     * number, so it is unique to the event and the same on every redelivery. It has at most 200 characters, as an
+     * Returns a key for deduplication, such as {@code Order|17#3}. It consists of the persistence id, the sequence
+     * number and any {@link #history}, so it is unique to the event and the same on every redelivery. It has at most 200 characters, as an
      * idempotency key must; a hash replaces the end of an id that is too long for that.
      */
     public String key() {
-        return keyOf(persistenceId, sequenceNr);
+        return keyOf(persistenceId, sequenceNr, history);
     }
 
     /** Returns the {@link #key} for a position in a journal. Applications store keys, so this must never change. */
     @Internal
-    public static String keyOf(String persistenceId, long sequenceNr) {
+    public static String keyOf(String persistenceId, long sequenceNr, long history) {
         int maxLength = 200;
-        String suffix = "#" + sequenceNr;
+        String suffix = "#" + sequenceNr + (history == 0 ? "" : "@" + Long.toHexString(history));
         if (persistenceId.length() + suffix.length() <= maxLength) {
             return persistenceId + suffix;
         }
@@ -105,6 +119,12 @@ public record EntityEvent<V>(
      */
     public <W> EntityEvent<W> map(Function<? super V, ? extends W> function) {
         return new EntityEvent<>(
-                persistenceId, sequenceNr, storedAt, offset, event == null ? null : function.apply(event), context);
+                persistenceId,
+                sequenceNr,
+                storedAt,
+                offset,
+                event == null ? null : function.apply(event),
+                context,
+                history);
     }
 }

@@ -1,6 +1,7 @@
 package dev.muster.persistence;
 
 import dev.muster.persistence.plugin.SliceStripe;
+import dev.muster.persistence.reading.CurrentHistory;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.stream.javadsl.Source;
@@ -33,7 +34,8 @@ public interface EventLog {
     /**
      * Returns a live stream of the events of an entity type: first the stored events, then new ones as they are
      * written. The stream never completes. It fails if the store fails, in which case you can restart it from the last
-     * processed offset, and it fails with {@link IllegalArgumentException} if the offset does not belong to this store.
+     * processed offset, and it fails with {@link IllegalArgumentException} if the offset does not belong to this store, or
+     * follows events that a restore has lost.
      *
      * @param entityType the part of the persistence id before the {@code |}
      * @param slices the slices to read; {@link Slices#ALL} selects all entities
@@ -62,6 +64,6 @@ public interface EventLog {
      *     instantiated
      */
     static EventLog of(ClassicActorSystemProvider system) {
-        return EventLogExtension.of(system);
+        return CurrentHistory.qualify(system, EventLogExtension.of(system));
     }
 }

@@ -226,8 +226,7 @@ class HardenedCassandraTest {
         assertThat(JournalClient.unrecovered(forgotten, "Account|a").recoveryFailure(1))
                 .hasMessageContaining("a backup was restored");
         await().atMost(PATIENCE)
-                .untilAsserted(() ->
-                        assertThatThrownBy(this::check).hasMessageContaining("DELETE FROM " + keyspace + ".store"));
+                .untilAsserted(() -> assertThatThrownBy(this::check).hasMessageContaining("muster ctl restored"));
 
         stopNodes();
         execute("DELETE FROM $k.store WHERE name = 'detected_loss'");

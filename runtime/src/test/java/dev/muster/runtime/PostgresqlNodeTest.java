@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.typesafe.config.Config;
 import dev.muster.persistence.copy.CopyCommand;
+import dev.muster.persistence.ctl.RestoredCommand;
 import dev.muster.postgresql.PostgresqlServer;
 import dev.muster.runtime.settings.NodeSettings;
 import java.io.ByteArrayOutputStream;
@@ -121,6 +122,8 @@ class PostgresqlNodeTest {
             String copy = server.restore(server.dump(database), database + "_copy");
             String address = seed.self().node().address();
 
+            assertThat(failureOf(shop().postgresql(copy), server.password())).contains("muster ctl restored");
+            RestoredCommand.run(List.of("--nothing-lost", "--database", copy), Map.of());
             assertThat(failureOf(shop().seeds(address).postgresql(copy), server.password()))
                     .contains(
                             database + "]",

@@ -433,7 +433,7 @@ public final class Watchers implements EntityFeature {
             topic.initEpoch(mailbox.platform().random().nextLong());
             log = topic;
         } else if (typeContext.protocol().isEventSourced()) {
-            log = UpdateLog.forEvents(storage.lastSequenceNr());
+            log = UpdateLog.forEvents(typeContext.environment().eventHistory().epoch(), storage.lastSequenceNr());
         } else {
             return null;
         }
@@ -472,7 +472,8 @@ public final class Watchers implements EntityFeature {
         CompletionStage<?> unused = read.whenComplete((page, failure) -> endJournalRead())
                 .whenComplete((page, failure) -> poll.reply(
                         failure == null
-                                ? page.toResult(0, findGap(page)).toReply()
+                                ? page.toResult(poll.key().epoch(), findGap(page))
+                                        .toReply()
                                 : EncodedReply.failure(
                                         ReplyStatus.OVERLOADED,
                                         "failed to read the events of " + mailbox.label() + ": "

@@ -3,6 +3,7 @@ package dev.muster.persistence.cassandra;
 import dev.muster.persistence.cassandra.index.CassandraOffset;
 import dev.muster.persistence.cassandra.index.EventIndex;
 import dev.muster.persistence.cassandra.index.IndexFollower;
+import dev.muster.persistence.reading.CurrentHistory;
 import dev.muster.persistence.reading.StoreReader.IdSource;
 import dev.muster.persistence.view.ChangeLog;
 import dev.muster.persistence.view.EventFeed;
@@ -41,8 +42,8 @@ final class CassandraChangeLog implements ChangeLog {
             return findStartSecond(new EventIndexTables(session), entityType)
                     .thenCombine(
                             session.storeIdentity(),
-                            (second, store) -> new CassandraOffset(store.identity(), second, "", 0)
-                                    .toEventOffset()
+                            (second, store) -> CurrentHistory.of(system)
+                                    .qualify(new CassandraOffset(store.identity(), second, "", 0).toEventOffset())
                                     .text());
         });
     }

@@ -208,6 +208,9 @@ final class CassandraEventTable {
         if (mark == releasedMark(head.epoch())) {
             return head.withState(Head.EpochState.RELEASED, releasedAt);
         }
+        if (mark >= closedMark(head.epoch() + 1)) {
+            return head.withLaterMark(mark / 2);
+        }
         return mark > 0 && mark >= closedMark(head.epoch()) ? head.withState(Head.EpochState.CLOSED, 0) : head;
     }
 

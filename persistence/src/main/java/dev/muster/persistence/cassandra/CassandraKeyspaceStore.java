@@ -6,6 +6,7 @@ import dev.muster.persistence.store.DatabaseStore;
 import dev.muster.persistence.store.EntityJournal;
 import dev.muster.persistence.store.Erasures;
 import dev.muster.persistence.store.OpenStores;
+import dev.muster.persistence.store.Restores;
 import dev.muster.persistence.store.Snapshots;
 import dev.muster.persistence.store.States;
 import dev.muster.persistence.view.ChangeLog;
@@ -54,6 +55,11 @@ public final class CassandraKeyspaceStore extends DatabaseStore {
     @Override
     public Erasures erasures() {
         return new CassandraErasures(journalServices);
+    }
+
+    @Override
+    public Restores restores() {
+        return new CassandraRestores(journalServices.session(), journalServices.clock());
     }
 
     @Override

@@ -9,6 +9,8 @@ import com.datastax.oss.driver.api.core.cql.Row;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.UnknownOutcomeException;
 import dev.muster.persistence.cassandra.CassandraEventTable.Layout;
+import dev.muster.persistence.plugin.LostWriteRegistry;
+import dev.muster.persistence.plugin.LostWritesException;
 import dev.muster.persistence.plugin.PluginFutures;
 import dev.muster.persistence.store.SerializedEvent;
 import java.time.Duration;
@@ -86,7 +88,8 @@ final class CassandraPartitionStore implements PartitionStore {
     private final TakeoverCounter ownTakeovers;
     private final Map<String, Long> latePartitions = new ConcurrentHashMap<>();
 
-    CassandraPartitionStore(CassandraSession session, CassandraEventTable events, NodeThreads threads) {
+    CassandraPartitionStore(
+            CassandraSession session, CassandraEventTable events, NodeThreads threads, LostWriteRegistry lostWrites) {
         this.session = session;
         this.events = events;
         UUID writer = UUID.randomUUID();
@@ -96,7 +99,8 @@ final class CassandraPartitionStore implements PartitionStore {
                         events.bind(Layout.VERSION_3, SELECT_TAKEOVERS, writer)
                                 .thenCompose(session::executeWithPriority)
                                 .thenApply(CassandraPartitionStore::parseCount),
-                        COUNTER_TIMEOUT));
+                        COUNTER_TIMEOUT),
+                () -> lostWrites.reportAndCheckIfAccepted(LostWritesException.ofTakeovers(writer)));
     }
 
     @Override

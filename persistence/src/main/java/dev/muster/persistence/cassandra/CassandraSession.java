@@ -12,6 +12,7 @@ import dev.muster.membership.threads.PerSystemExtensionId;
 import dev.muster.persistence.UnknownOutcomeException;
 import dev.muster.persistence.health.StoreFault;
 import dev.muster.persistence.health.StoreHealth;
+import dev.muster.persistence.plugin.LostWriteRegistry;
 import dev.muster.persistence.plugin.PluginFutures;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -67,7 +68,7 @@ final class CassandraSession implements Extension {
         this.requestTimeout = DriverSettings.requestTimeout(settings.driver());
         this.threads = NodeThreads.of(system);
         this.events = new CassandraEventTable(this, settings, threads);
-        this.partitions = new CassandraPartitionStore(this, events, threads);
+        this.partitions = new CassandraPartitionStore(this, events, threads, LostWriteRegistry.of(system));
         this.grouper = new WriteGrouper(this::execute);
         this.quorum = new QuorumMonitor(settings, events);
         this.restores = new RestoreDetector(settings.keyspace(), NodeThreads.of(system));

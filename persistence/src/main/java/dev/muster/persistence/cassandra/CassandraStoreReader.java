@@ -8,6 +8,7 @@ import dev.muster.persistence.cassandra.index.CassandraOffset;
 import dev.muster.persistence.cassandra.index.EventIndex.SecondsPage;
 import dev.muster.persistence.cassandra.index.IndexEntry;
 import dev.muster.persistence.cassandra.index.IndexFollower;
+import dev.muster.persistence.reading.CurrentHistory;
 import dev.muster.persistence.reading.SelectiveEventReader;
 import dev.muster.persistence.reading.StoreReader;
 import java.time.Duration;
@@ -124,7 +125,8 @@ public final class CassandraStoreReader extends StoreReader implements Selective
     @Override
     public EventOffset offsetAt(Instant time) {
         StoreIdentity store = await(session.storeIdentity());
-        return offsetAtStartOf(store, Math.max(store.createdSecond(), time.getEpochSecond()));
+        return CurrentHistory.of(system)
+                .qualify(offsetAtStartOf(store, Math.max(store.createdSecond(), time.getEpochSecond())));
     }
 
     /** Starts one second before the current one, because a writer's estimate of the servers' time may lag that much. */
@@ -150,6 +152,14 @@ public final class CassandraStoreReader extends StoreReader implements Selective
     }
 
     private EventPage readPage(String entityType, EventOffset after, Predicate<String> persistenceIds, int maxEvents) {
+        return CurrentHistory.of(system)
+                .readPage(
+                        after,
+                        /* mayHaveMoved= */ true,
+                        start -> readIndex(entityType, start, persistenceIds, maxEvents));
+    }
+
+    private EventPage readIndex(String entityType, EventOffset after, Predicate<String> persistenceIds, int maxEvents) {
         if (!system.settings().config().hasPath(EVENT_LOG_KEY)) {
             throw new IllegalStateException("Cannot read events by entity type, because " + EVENT_LOG_KEY + " is null");
         }

@@ -478,9 +478,18 @@ final class FencedLog {
             boolean isFull = isPartitionFull(partitionNr, next);
             Head acquired = writer == null || isFull ? next : next.withWriter(writer.id());
             return applyFenceUpdate(newUpdate(partitionNr, stored, acquired, List.of()))
-                    .thenCompose(result -> result.isApplied() && !isFull
-                            ? completedFuture(Tail.of(partitionNr, acquired))
-                            : acquireFenceFrom(partitionNr, result.currentHead(), previousPartition));
+                    .thenCompose(result -> {
+                        if (result.isApplied() && next.skipsEpochAfter(stored)) {
+                            LostWritesException loss =
+                                    LostWritesException.ofActivation(persistenceId, next.highestSequenceNr());
+                            if (!reportLoss.test(loss)) {
+                                return failedFuture(loss);
+                            }
+                        }
+                        return result.isApplied() && !isFull
+                                ? completedFuture(Tail.of(partitionNr, acquired))
+                                : acquireFenceFrom(partitionNr, result.currentHead(), previousPartition);
+                    });
         });
     }
 
@@ -699,7 +708,7 @@ final class FencedLog {
         if (isPartitionFull(partition.partitionNr(), storedHead)) {
             return failedFuture(loss);
         }
-        return epochs.close(partition, storedHead)
+        return epochs.closeIgnoringLaterEpochs(partition, storedHead)
                 .thenApply(closed -> new Head(
                         Math.max(closed.epoch(), tail.head().epoch() + 1),
                         Math.max(closed.highestSequenceNr(), tail.highestSequenceNr()),

@@ -6,8 +6,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The static columns of an event partition. All but the last two components are only ever replaced together, by
- * compare-and-set. Those two come from plain writes, and {@link #matches} ignores them.
+ * The static columns of an event partition. All but the last three components are only ever replaced together, by
+ * compare-and-set. Those three come from plain writes, and {@link #matches} ignores them.
  *
  * @param epoch the fence epoch; writers with a lower epoch are rejected. 0 if the id has never been recovered
  * @param highestSequenceNr the highest sequence number in this or an earlier partition when the head was written
@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param writer the process that may add provisional rows in this epoch, or null if none may
  * @param seals maps a sequence number to an epoch: the rows above that number from epochs up to that one are void
  * @param releasedAt the last sequence number of the epoch if it is released, and otherwise 0
+ * @param laterMarkedEpoch a higher epoch than this one that is marked as closed or released, or 0
  */
 record Head(
         long epoch,
@@ -26,7 +27,8 @@ record Head(
         @Nullable UUID writer,
         Map<Long, Long> seals,
         EpochState state,
-        long releasedAt) {
+        long releasedAt,
+        long laterMarkedEpoch) {
     /** The head of a partition that has never been written, whose static columns are null. */
     static final Head NONE = new Head(0, 0, 0, 0);
 
@@ -41,6 +43,18 @@ record Head(
 
     Head(long epoch, long highestSequenceNr, long openedAt, long deletedTo) {
         this(epoch, highestSequenceNr, openedAt, deletedTo, null, Map.of(), EpochState.OPEN, 0);
+    }
+
+    Head(
+            long epoch,
+            long highestSequenceNr,
+            long openedAt,
+            long deletedTo,
+            @Nullable UUID writer,
+            Map<Long, Long> seals,
+            EpochState state,
+            long releasedAt) {
+        this(epoch, highestSequenceNr, openedAt, deletedTo, writer, seals, state, releasedAt, 0);
     }
 
     /** Returns whether a compare-and-set that expects one of the two heads accepts the other. */
@@ -91,5 +105,15 @@ record Head(
 
     Head withState(EpochState newState, long newReleasedAt) {
         return new Head(epoch, highestSequenceNr, openedAt, deletedTo, writer, seals, newState, newReleasedAt);
+    }
+
+    Head withLaterMark(long markedEpoch) {
+        return new Head(
+                epoch, highestSequenceNr, openedAt, deletedTo, writer, seals, EpochState.CLOSED, 0, markedEpoch);
+    }
+
+    /** Returns whether this head, which {@link Epochs#close} has derived from another, passes over lost epochs. */
+    boolean skipsEpochAfter(Head previous) {
+        return !previous.equals(NONE) && epoch > previous.epoch + 1;
     }
 }

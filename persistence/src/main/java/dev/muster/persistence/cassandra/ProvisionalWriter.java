@@ -65,7 +65,10 @@ final class ProvisionalWriter {
     private CompletableFuture<Optional<Head>> validate(PartitionKey partition, long epoch, int retriesLeft) {
         long checked = checkedAt;
         CompletableFuture<Boolean> isCounterUnchanged = takeovers.highestSeen() == checked
-                ? takeovers.readAfterNow().handle((count, failure) -> failure == null && count == checked)
+                        && !takeovers.hasGoneBackward()
+                ? takeovers
+                        .readAfterNow()
+                        .handle((count, failure) -> failure == null && count == checked && !takeovers.hasGoneBackward())
                 : completedFuture(false);
         return isCounterUnchanged.thenCompose(isUnchanged ->
                 isUnchanged ? completedFuture(Optional.empty()) : checkMark(partition, epoch, retriesLeft));

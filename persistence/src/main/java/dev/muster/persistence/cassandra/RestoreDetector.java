@@ -37,6 +37,7 @@ final class RestoreDetector {
     private static final String COUNT_UP = "UPDATE ${keyspace}.store USING TTL " + ROW_LIFETIME.toSeconds()
             + " SET made_second = ? WHERE name = ? IF made_second = ?";
     private static final String RECORD_LOSS = "INSERT INTO ${keyspace}.store (name) VALUES (?) IF NOT EXISTS";
+    private static final String REMOVE_LOSS = "DELETE FROM ${keyspace}.store WHERE name = ? IF EXISTS";
 
     private record Count(long value, long sentNanos) {}
 
@@ -58,8 +59,12 @@ final class RestoreDetector {
 
     private String lossMessage() {
         return "The Cassandra keyspace [" + keyspace
-                + "] has lost writes that it had acknowledged, probably because a backup was restored. Stop all nodes, restore the newer data if you can, and then run: DELETE FROM "
-                + keyspace + ".store WHERE name = '" + LOSS_ROW + "'";
+                + "] has lost writes that it had acknowledged, probably because a backup was restored. Stop all nodes, restore the newer data if you can, and then run: muster ctl restored --they-are-stopped --keyspace "
+                + keyspace;
+    }
+
+    static CompletableFuture<?> removeRecordedLoss(OpenSession session) {
+        return execute(session, REMOVE_LOSS, DriverSettings.CONDITIONAL_PROFILE, LOSS_ROW);
     }
 
     void onWrite() {

@@ -14,7 +14,9 @@ import org.jspecify.annotations.Nullable;
 final class TakeoverCounter {
     private final UUID writer;
     private final Supplier<CompletableFuture<Long>> read;
+    private final Runnable onLoss;
     private final AtomicLong highestSeen = new AtomicLong();
+    private volatile boolean hasGoneBackward;
 
     @GuardedBy("this")
     private boolean isReading;
@@ -23,8 +25,14 @@ final class TakeoverCounter {
     @GuardedBy("this")
     private @Nullable CompletableFuture<Long> nextRead;
 
-    /** Creates the counter of a writer. Each {@code read} must complete in bounded time. */
-    TakeoverCounter(UUID writer, Supplier<CompletableFuture<Long>> read) {
+    /**
+     * Creates the counter of a writer.
+     *
+     * @param read must complete in bounded time
+     * @param onLoss is called once, if the counter goes backward
+     */
+    TakeoverCounter(UUID writer, Supplier<CompletableFuture<Long>> read, Runnable onLoss) {
+        this.onLoss = onLoss;
         this.writer = writer;
         this.read = read;
     }
@@ -36,6 +44,11 @@ final class TakeoverCounter {
     /** Returns a value that a quorum of replicas is known to have reached. */
     long highestSeen() {
         return highestSeen.get();
+    }
+
+    /** Returns whether the store has lost a raise. A later one may repeat its value, so the counter proves nothing. */
+    boolean hasGoneBackward() {
+        return hasGoneBackward;
     }
 
     /** Joins a read that starts after this call. The one that is running may have been answered too early. */
@@ -55,8 +68,9 @@ final class TakeoverCounter {
 
     private void startRead(CompletableFuture<Long> result) {
         CompletableFuture<?> unused = read.get().whenComplete((count, failure) -> {
-            if (failure == null) {
-                highestSeen.accumulateAndGet(count, Math::max);
+            if (failure == null && count < highestSeen.accumulateAndGet(count, Math::max) && !hasGoneBackward) {
+                hasGoneBackward = true;
+                onLoss.run();
             }
             CompletableFuture<Long> next = takeNextRead();
             if (next != null) {

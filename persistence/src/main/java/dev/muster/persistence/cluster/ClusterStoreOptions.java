@@ -1,6 +1,8 @@
 package dev.muster.persistence.cluster;
 
 import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import dev.muster.persistence.cassandra.DriverSettings;
 import dev.muster.persistence.cassandra.ServerOptions;
 import dev.muster.persistence.command.PostgresqlOptions;
 import dev.muster.persistence.command.StoreOption;
@@ -23,6 +25,8 @@ public final class ClusterStoreOptions {
             options for PostgreSQL:
             """ + PostgresqlOptions.USAGE
             + "\noptions for Cassandra (--config also applies to PostgreSQL):\n" + ServerOptions.USAGE;
+
+    private static final String CASSANDRA_ROOT = "muster.persistence.cassandra";
 
     private final Map<String, String> environment;
 
@@ -82,5 +86,42 @@ public final class ClusterStoreOptions {
     /** Returns the root configuration for Cassandra. */
     public Config cassandraConfig() {
         return servers.config();
+    }
+
+    /** Returns the settings of a store and its driver. They never allow creating a store, so a mistyped location is reported. */
+    public Config storeConfig(StoreOption.Kind kind) {
+        return switch (kind) {
+            case SQLITE ->
+                ConfigFactory.parseMap(
+                        Map.of("muster.persistence.sqlite.file", sqliteJournal().toString()));
+            case POSTGRESQL -> {
+                PostgresqlSettings unused = postgresqlSettings(); // Validates them.
+                yield postgresqlConfig().withOnlyPath(PostgresqlSettings.ROOT).resolve();
+            }
+            case CASSANDRA -> {
+                Config all = cassandraConfig();
+                yield ConfigFactory.parseMap(Map.of(CASSANDRA_ROOT + ".schema", "required"))
+                        .withFallback(all.withOnlyPath(CASSANDRA_ROOT))
+                        .withFallback(all.withOnlyPath(DriverSettings.ROOT));
+            }
+        };
+    }
+
+    /**
+     * Returns the configuration of a local actor system on a store. It ignores the application's other settings, which
+     * could start a cluster member or load application classes.
+     */
+    public static Config systemConfig(String storeName, Config storeConfig) {
+        String plugins = "muster.persistence." + storeName;
+        return ConfigFactory.parseMap(Map.of(
+                        "pekko.loglevel", "off",
+                        "pekko.use-slf4j", "off",
+                        "pekko.stdout-loglevel", "off",
+                        "pekko.actor.provider", "local",
+                        "pekko.persistence.journal.plugin", plugins + ".journal",
+                        "pekko.persistence.snapshot-store.plugin", plugins + ".snapshot",
+                        "pekko.persistence.state.plugin", plugins + ".state"))
+                .withFallback(storeConfig)
+                .withFallback(ConfigFactory.defaultReference());
     }
 }

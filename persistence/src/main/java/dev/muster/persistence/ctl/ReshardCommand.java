@@ -1,13 +1,9 @@
 package dev.muster.persistence.ctl;
 
-import com.typesafe.config.Config;
-import com.typesafe.config.ConfigFactory;
-import dev.muster.persistence.cassandra.DriverSettings;
 import dev.muster.persistence.cluster.ClusterStoreOptions;
 import dev.muster.persistence.command.CommandArguments;
 import dev.muster.persistence.command.StoreCommandResult;
 import dev.muster.persistence.command.StoreOption;
-import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -28,8 +24,6 @@ public final class ReshardCommand {
               --separator TYPE=CHAR    changes the separator of a type's @PlacementKey; TYPE= removes it. Repeatable
               --types TYPE,...         also converts these types, which only an earlier version of Muster has hosted
             """ + ClusterStoreOptions.USAGE;
-
-    private static final String CASSANDRA_ROOT = "muster.persistence.cassandra";
 
     private static final class Options {
         @Option(names = "--apply", arity = "0")
@@ -87,34 +81,12 @@ public final class ReshardCommand {
         StoreOption.Kind store = options.store.select(parsed);
         return new Resharder.Request(
                 store.name().toLowerCase(Locale.ROOT),
-                storeConfig(store, options.store),
+                options.store.storeConfig(store),
                 positionals.get(0),
                 Integer.parseInt(positionals.get(1)),
                 options.types.isEmpty() ? List.of() : List.of(options.types.split(",", -1)),
                 options.separators,
                 options.isApplied,
                 options.isStopConfirmed);
-    }
-
-    /** The settings never allow creating a store, so a mistyped location is reported. */
-    private static Config storeConfig(StoreOption.Kind store, ClusterStoreOptions options) {
-        return switch (store) {
-            case SQLITE ->
-                ConfigFactory.parseMap(Map.of(
-                        "muster.persistence.sqlite.file",
-                        options.sqliteJournal().toString()));
-            case POSTGRESQL -> {
-                PostgresqlSettings unused = options.postgresqlSettings(); // Validates them.
-                yield options.postgresqlConfig()
-                        .withOnlyPath(PostgresqlSettings.ROOT)
-                        .resolve();
-            }
-            case CASSANDRA -> {
-                Config all = options.cassandraConfig();
-                yield ConfigFactory.parseMap(Map.of(CASSANDRA_ROOT + ".schema", "required"))
-                        .withFallback(all.withOnlyPath(CASSANDRA_ROOT))
-                        .withFallback(all.withOnlyPath(DriverSettings.ROOT));
-            }
-        };
     }
 }

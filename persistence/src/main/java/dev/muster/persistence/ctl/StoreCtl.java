@@ -27,6 +27,7 @@ public final class StoreCtl {
               journal           backs up, checks or rescues the SQLite store, or copies it to PostgreSQL
               cluster           shows a cluster's voting members, or lets it continue without lost members
               reshard           changes the number of shards of a stopped cluster
+              restored          records that the store was restored from a backup
             Run a command with --help to list its options.""";
 
     private StoreCtl() {}
@@ -52,6 +53,7 @@ public final class StoreCtl {
             case "journal" -> runJournalCommand(rest, environment);
             case "cluster" -> new StoreCommandResult(0, ClusterCommand.run(rest, environment));
             case "reshard" -> ReshardCommand.run(rest, environment);
+            case "restored" -> RestoredCommand.run(rest, environment);
             case "help", "--help", "-h" -> new StoreCommandResult(0, USAGE);
             default -> throw CommandArguments.invalidArguments(arguments.get(0), USAGE);
         };

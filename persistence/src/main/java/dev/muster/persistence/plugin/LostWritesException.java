@@ -1,5 +1,7 @@
 package dev.muster.persistence.plugin;
 
+import java.util.UUID;
+
 /** Fails a write or a recovery because the store no longer contains writes that it had acknowledged. */
 public final class LostWritesException extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -43,6 +45,27 @@ public final class LostWritesException extends RuntimeException {
      */
     public static LostWritesException ofRevisions(String persistenceId, long first, long last) {
         return ofLossClearedByRestart(persistenceId, "revision", first, last);
+    }
+
+    /** Creates the exception for a lost update of the journal fence, whose writer's events have been found. */
+    public static LostWritesException ofActivation(String persistenceId, long lastFound) {
+        return new LostWritesException(
+                persistenceId,
+                "The store has lost the acknowledged activation of [" + persistenceId + "], whose events up to "
+                        + lastFound + " were kept",
+                formatAcceptedLossesEntry(persistenceId, lastFound),
+                "Later ones may be lost, and consumers may have missed some. Repair the keyspace, rebuild the consumers"
+                        + " and views of this type, and restart this node.");
+    }
+
+    /** Creates the exception for a node's takeover counter that has gone backward. */
+    public static LostWritesException ofTakeovers(UUID writer) {
+        String name = "takeover:" + writer;
+        return new LostWritesException(
+                name,
+                "The store has lost the acknowledged takeovers of this node's entities",
+                name,
+                "Other writes may be lost too. Run a full repair of the keyspace, and restart this node.");
     }
 
     private static LostWritesException ofLossClearedByRestart(

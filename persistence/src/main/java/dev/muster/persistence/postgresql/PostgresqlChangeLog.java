@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import dev.muster.persistence.postgresql.connection.Database;
 import dev.muster.persistence.postgresql.connection.Session;
 import dev.muster.persistence.postgresql.connection.WorkerQueue;
+import dev.muster.persistence.reading.CurrentHistory;
 import dev.muster.persistence.reading.StoreReader;
 import dev.muster.persistence.reading.StoreReader.IdSource;
 import dev.muster.persistence.view.ChangeLog;
@@ -89,7 +90,7 @@ final class PostgresqlChangeLog implements ChangeLog {
 
     private String readEventOffset() {
         EventFeed.requireLog(system);
-        try (StoreReader reader = new PostgresqlStoreReader(context)) {
+        try (StoreReader reader = new PostgresqlStoreReader(context, CurrentHistory.of(system))) {
             return reader.currentOffset().text();
         }
     }

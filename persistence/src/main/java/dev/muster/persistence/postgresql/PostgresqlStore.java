@@ -6,12 +6,14 @@ import dev.muster.persistence.health.JournalMetrics;
 import dev.muster.persistence.health.StoreHealth;
 import dev.muster.persistence.postgresql.connection.Database;
 import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
+import dev.muster.persistence.reading.CurrentHistory;
 import dev.muster.persistence.reading.StoreReader;
 import dev.muster.persistence.store.CommitNotices;
 import dev.muster.persistence.store.DatabaseStore;
 import dev.muster.persistence.store.EntityJournal;
 import dev.muster.persistence.store.Erasures;
 import dev.muster.persistence.store.OpenStores;
+import dev.muster.persistence.store.Restores;
 import dev.muster.persistence.store.Snapshots;
 import dev.muster.persistence.store.States;
 import dev.muster.persistence.view.ChangeLog;
@@ -27,12 +29,14 @@ import org.apache.pekko.serialization.SerializationExtension;
  */
 public final class PostgresqlStore extends DatabaseStore {
 
+    private final ExtendedActorSystem system;
     private final StoreContext context;
     private final PostgresqlChangeLog changeLog;
     private final ViewStore views;
 
     private PostgresqlStore(ExtendedActorSystem system) {
         super(system);
+        this.system = system;
         PostgresqlSettings settings =
                 PostgresqlSettings.from(system.settings().config(), PostgresqlSetup.dataSourceOf(system));
         Database database = Database.open(settings, NodeThreads.of(system), JournalMetrics.of(system)::countUnclear);
@@ -85,6 +89,11 @@ public final class PostgresqlStore extends DatabaseStore {
     }
 
     @Override
+    public Restores restores() {
+        return new PostgresqlRestores(context);
+    }
+
+    @Override
     public ChangeLog changeLog() {
         return changeLog;
     }
@@ -96,7 +105,7 @@ public final class PostgresqlStore extends DatabaseStore {
 
     @Override
     public StoreReader openReader() {
-        return new PostgresqlStoreReader(context);
+        return new PostgresqlStoreReader(context, CurrentHistory.of(system));
     }
 
     @Override

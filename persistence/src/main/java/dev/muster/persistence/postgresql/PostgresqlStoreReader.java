@@ -5,6 +5,7 @@ import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.Slices;
 import dev.muster.persistence.plugin.SliceStripe;
 import dev.muster.persistence.reading.ConsumerLog.Selection;
+import dev.muster.persistence.reading.History;
 import dev.muster.persistence.reading.JournalGenerations;
 import dev.muster.persistence.reading.StoreReader;
 import java.nio.charset.StandardCharsets;
@@ -34,8 +35,10 @@ final class PostgresqlStoreReader extends StoreReader {
     private static final int MAX_NUMBERING_ROUNDS = 20;
 
     private final StoreContext context;
+    private final History history;
 
-    PostgresqlStoreReader(StoreContext context) {
+    PostgresqlStoreReader(StoreContext context, History history) {
+        this.history = history;
         this.context = context;
     }
 
@@ -105,12 +108,17 @@ final class PostgresqlStoreReader extends StoreReader {
                 .run(session -> session.list(
                                 "SELECT muster.log_position_before(?)",
                                 List.of(time.toEpochMilli()),
-                                row -> LogOffset.afterRow(row.getLong(1), 0).toEventOffset(session.storeRow()))
+                                row -> history.qualify(
+                                        LogOffset.afterRow(row.getLong(1), 0).toEventOffset(session.storeRow())))
                         .get(0)));
     }
 
     @Override
     public EventPage readEvents(String entityType, EventOffset after) {
+        return history.readPage(after, /* mayHaveMoved= */ false, start -> readPage(entityType, start));
+    }
+
+    private EventPage readPage(String entityType, EventOffset after) {
         long last = numberCommittedEvents(List.of(entityType)).lastPositions().getOrDefault(entityType, 0L);
         Selection selection = new Selection(entityType, Slices.ALL, SliceStripe.ALL, false);
         LogPage page = await(new LogQuery(context.database(), List.of(selection), after).submit());

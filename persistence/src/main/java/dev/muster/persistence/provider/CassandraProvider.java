@@ -2,6 +2,7 @@ package dev.muster.persistence.provider;
 
 import com.typesafe.config.Config;
 import dev.muster.persistence.cassandra.CassandraKeyspaceStore;
+import dev.muster.persistence.cassandra.CassandraRestores;
 import dev.muster.persistence.cassandra.CassandraStore;
 import dev.muster.persistence.cassandra.DriverSettings;
 import dev.muster.persistence.store.DatabaseStore;
@@ -51,6 +52,11 @@ public final class CassandraProvider implements StoreProvider {
         String summary = "journal in Cassandra, keyspace " + config.getString(KEYSPACE) + " at "
                 + config.getStringList(DriverSettings.CONTACT_POINTS);
         return () -> CompletableFuture.completedFuture(summary);
+    }
+
+    @Override
+    public void prepareRestore(Config config) {
+        CassandraRestores.acceptLoss(config);
     }
 
     @Override

@@ -2,6 +2,7 @@ package dev.muster.persistence.provider;
 
 import com.typesafe.config.Config;
 import dev.muster.persistence.health.StoreFault;
+import dev.muster.persistence.postgresql.PostgresqlRestores;
 import dev.muster.persistence.postgresql.PostgresqlSetup;
 import dev.muster.persistence.postgresql.PostgresqlStore;
 import dev.muster.persistence.postgresql.connection.Database;
@@ -71,6 +72,11 @@ public final class PostgresqlProvider implements StoreProvider {
     @Override
     public ServedStore serve(ClassicActorSystemProvider system, CheckedStore checked) {
         return new Served(PostgresqlStore.of(system).database(), checked);
+    }
+
+    @Override
+    public void prepareRestore(Config config) {
+        PostgresqlRestores.acceptLoss(PostgresqlSettings.from(config, dataSource));
     }
 
     @Override

@@ -2,6 +2,7 @@ package dev.muster.persistence.provider;
 
 import com.typesafe.config.Config;
 import dev.muster.persistence.health.StoreHealth;
+import dev.muster.persistence.sqlite.LockedJournal;
 import dev.muster.persistence.sqlite.Retirement;
 import dev.muster.persistence.sqlite.ServedFile;
 import dev.muster.persistence.sqlite.SqliteFile;
@@ -95,6 +96,11 @@ public final class SqliteProvider implements StoreProvider {
         system.classicSystem().registerOnTermination(file::close);
         StoreHealth.of(system).watch(file::fault);
         return new Served(file, fileOf(config));
+    }
+
+    @Override
+    public void prepareRestore(Config config) {
+        LockedJournal.requireUnused(fileOf(config));
     }
 
     @Override

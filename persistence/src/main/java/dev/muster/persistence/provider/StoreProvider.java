@@ -48,6 +48,14 @@ public interface StoreProvider {
      */
     ServedStore serve(ClassicActorSystemProvider system, CheckedStore checked);
 
+    /**
+     * Prepares for recording a restore: removes any record of lost writes, and checks that no node is running if the
+     * store can tell. Blocks.
+     *
+     * @throws IllegalStateException if a node is running, or the store is unusable
+     */
+    void prepareRestore(Config config);
+
     /** Returns the store of an actor system, and opens it on first use. */
     DatabaseStore storeOf(ClassicActorSystemProvider system);
 

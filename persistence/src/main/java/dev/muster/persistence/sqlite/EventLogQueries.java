@@ -4,6 +4,7 @@ import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.reading.ConsumerLog;
 import dev.muster.persistence.reading.ConsumerLog.Selection;
+import dev.muster.persistence.reading.History;
 import dev.muster.persistence.reading.JournalGenerations;
 import dev.muster.persistence.store.SerializedValue;
 import java.sql.ResultSet;
@@ -161,8 +162,8 @@ final class EventLogQueries {
         }
         if (parsed.ordinal() > highestOrdinal(db)) {
             throw new IllegalArgumentException("The offset [" + offset.text()
-                    + "] is ahead of the store, which must have been restored from an older copy. Read "
-                    + "from the start.");
+                    + "] is ahead of the store, which must have been " + History.UNRECORDED_RESTORE
+                    + ". Stop the nodes and run that command. Then reset the consumer, or read from the start.");
         }
         return parsed.ordinal();
     }

@@ -63,6 +63,15 @@ public final class LockedJournal implements AutoCloseable {
         }
     }
 
+    /** Throws like {@link #open} if another connection has the file open. */
+    public static void requireUnused(Path file) {
+        try {
+            open(file).close();
+        } catch (SQLException failed) {
+            throw explain(file, failed);
+        }
+    }
+
     /** Converts an error of the SQLite driver to one whose message names the file, the cause and the remedy. */
     public static IllegalStateException explain(Path file, SQLException failure) {
         return new IllegalStateException(

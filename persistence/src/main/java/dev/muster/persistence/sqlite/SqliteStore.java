@@ -8,6 +8,7 @@ import dev.muster.persistence.store.DatabaseStore;
 import dev.muster.persistence.store.EntityJournal;
 import dev.muster.persistence.store.Erasures;
 import dev.muster.persistence.store.OpenStores;
+import dev.muster.persistence.store.Restores;
 import dev.muster.persistence.store.Snapshots;
 import dev.muster.persistence.store.States;
 import dev.muster.persistence.view.ChangeLog;
@@ -60,6 +61,11 @@ public final class SqliteStore extends DatabaseStore {
     @Override
     public Erasures erasures() {
         return new SqliteErasures(file);
+    }
+
+    @Override
+    public Restores restores() {
+        return new SqliteRestores(file);
     }
 
     @Override

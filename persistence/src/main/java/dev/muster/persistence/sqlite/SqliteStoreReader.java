@@ -4,6 +4,8 @@ import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.Slices;
 import dev.muster.persistence.plugin.SliceStripe;
 import dev.muster.persistence.reading.ConsumerLog.Selection;
+import dev.muster.persistence.reading.CurrentHistory;
+import dev.muster.persistence.reading.History;
 import dev.muster.persistence.reading.JournalGenerations;
 import dev.muster.persistence.reading.StoreReader;
 import dev.muster.persistence.store.BookkeepingEntries;
@@ -38,10 +40,12 @@ public final class SqliteStoreReader extends StoreReader {
 
     private final Serialization serialization;
     private final OpenJournalFile store;
+    private final History history;
 
     /** Shares the open journal file of an actor system. */
     public SqliteStoreReader(ActorSystem system) {
         this.serialization = SerializationExtension.get(system);
+        this.history = CurrentHistory.of(system);
         this.store = OpenJournalFile.open(SqliteSettings.from(system.settings().config()));
     }
 
@@ -109,9 +113,9 @@ public final class SqliteStoreReader extends StoreReader {
 
     @Override
     public EventOffset offsetAt(Instant time) {
-        return await(store.read(
+        return history.qualify(await(store.read(
                 db -> new EventLogQueries.SqliteOffset(lastOrdinalBefore(db, time.toEpochMilli()), db.storeIdentity())
-                        .toEventOffset()));
+                        .toEventOffset())));
     }
 
     /**
@@ -139,6 +143,10 @@ public final class SqliteStoreReader extends StoreReader {
 
     @Override
     public EventPage readEvents(String entityType, EventOffset after) {
+        return history.readPage(after, /* mayHaveMoved= */ false, start -> readPage(entityType, start));
+    }
+
+    private EventPage readPage(String entityType, EventOffset after) {
         Selection selection = new Selection(entityType, Slices.ALL, SliceStripe.ALL, false);
         return await(store.read(db -> {
             long end = EventLogQueries.highestOrdinal(db);

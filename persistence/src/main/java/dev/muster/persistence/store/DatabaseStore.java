@@ -58,6 +58,8 @@ public abstract class DatabaseStore implements Store, AutoCloseable {
 
     public abstract Erasures erasures();
 
+    public abstract Restores restores();
+
     /** Returns the rows of views, or empty if this kind of store cannot hold them. Creates no table. */
     public abstract Optional<ViewStore> viewStore();
 

@@ -1,6 +1,7 @@
 package dev.muster.persistence.cassandra;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.persistence.cassandra.PartitionStore.HeadUpdate;
 import dev.muster.persistence.cassandra.PartitionStore.PartitionKey;
@@ -16,6 +17,7 @@ import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A new owner never reuses the number of an acknowledged event. */
@@ -51,6 +53,54 @@ class FencedLogRecoveryTest {
         run(owner.writeOrFail(List.of(event(4)))).join();
 
         assertThat(recover().cachedLastPartition().highestSequenceNr()).isEqualTo(4);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, false, 2", "false, true, 2", "true, false, 2", "true, true, 2", "true, true, 0"})
+    void a_lost_activation_is_reported_and_its_epoch_is_not_reused(
+            boolean isFirstReleased, boolean isLostReleased, int lostWrites) {
+        partitions.upgrade();
+        FencedLog first = recover();
+        write(first, 3);
+        if (isFirstReleased) {
+            run(first.release()).join();
+        }
+        FencedLog lost = recover();
+        Head lostHead = lost.cachedLastPartition().head();
+        for (int number = 4; number < 4 + lostWrites; number++) {
+            run(lost.writeOrFail(List.of(event(number)))).join();
+        }
+        if (isLostReleased) {
+            run(lost.release()).join();
+        }
+        run(partitions.compareAndSet(new HeadUpdate(
+                        new PartitionKey("a", 0),
+                        lostHead,
+                        first.cachedLastPartition().head(),
+                        List.of())))
+                .join();
+
+        assertThatThrownBy(this::recover).hasMessageContaining("lost the acknowledged activation of [a]");
+
+        Tail next = recover().cachedLastPartition();
+        assertThat(next.highestSequenceNr()).isEqualTo(3 + lostWrites);
+        assertThat(next.head().epoch()).isGreaterThan(lostHead.epoch() + 1);
+        assertThat(partitions.events(0, 0)).hasSize(3 + lostWrites).allMatch(entry -> next.isFinal(entry.row()));
+    }
+
+    @Test
+    void a_writer_stops_trusting_a_counter_that_has_gone_backward() {
+        partitions.upgrade();
+        recover();
+        FencedLog owner = recover(); // Raises the counter to 1.
+        write(owner, 2);
+        partitions.loseTakeovers();
+        run(owner.writeOrFail(List.of(event(3)))).join();
+
+        recover(); // Raises it to 1 again.
+
+        assertThat(run(owner.writeOrFail(List.of(event(4))))).isCompletedExceptionally();
+        assertThat(partitions.counterLosses()).isOne();
     }
 
     @Test

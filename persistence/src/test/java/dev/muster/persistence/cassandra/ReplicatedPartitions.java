@@ -249,7 +249,8 @@ final class ReplicatedPartitions {
                         long reported = bug == Bug.COUNTER_READ_TOO_EARLY ? previousCount : count;
                         previousCount = count;
                         return reported;
-                    }));
+                    }),
+                    () -> {});
         }
 
         UUID writer() {

@@ -30,6 +30,7 @@ final class SimulatedPartitions implements PartitionStore {
     private final Map<Long, Stored> partitions = new TreeMap<>();
 
     private int requests;
+    private int counterLosses;
     private boolean isErasingFailing;
     private final Map<UUID, Long> takeovers = new HashMap<>();
     private Optional<TakeoverCounter> ownTakeovers = Optional.empty();
@@ -79,7 +80,7 @@ final class SimulatedPartitions implements PartitionStore {
     /** Lets the following recoveries write provisional rows. {@link ReplicatedPartitions} models their faults. */
     void upgrade() {
         UUID writer = new UUID(0, 1);
-        ownTakeovers = Optional.of(new TakeoverCounter(writer, () -> readTakeovers(writer)));
+        ownTakeovers = Optional.of(new TakeoverCounter(writer, () -> readTakeovers(writer), () -> counterLosses++));
     }
 
     /** Adds an event without touching the head, as earlier releases could. */
@@ -91,6 +92,16 @@ final class SimulatedPartitions implements PartitionStore {
 
     void lose(long partitionNr) {
         partitions.remove(partitionNr);
+    }
+
+    /** Resets the takeover counters, as if the store had lost their rows. */
+    void loseTakeovers() {
+        takeovers.clear();
+    }
+
+    /** Returns how often a counter was reported to have gone backward. */
+    int counterLosses() {
+        return counterLosses;
     }
 
     void failErasing(boolean isFailing) {

@@ -228,7 +228,7 @@ class PostgresqlOutageTest {
                         .isDone());
         try (StoreClient unaware = new StoreClient(replica.url())) {
             assertThat(failureOf(unaware.store.states().readRevision("B|1")))
-                    .hasMessageContaining("DELETE FROM muster.detected_loss");
+                    .hasMessageContaining("muster ctl restored");
             await().atMost(Duration.ofMinutes(1))
                     .until(() -> PostgresqlStore.of(unaware.system)
                             .database()

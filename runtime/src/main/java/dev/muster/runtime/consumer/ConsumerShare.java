@@ -7,6 +7,7 @@ import dev.muster.membership.threads.ApplicationFailures;
 import dev.muster.membership.wire.Unicode;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
+import dev.muster.persistence.reading.History;
 import dev.muster.runtime.consumer.LayoutElection.Vote;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Effect;
@@ -119,9 +120,20 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
      * @param run the run number, which starts at 1 and increases with every reset
      * @param skips the latest skips, oldest first; missing from a state that an earlier version stored
      * @param isHeld whether a release has stalled the share, and it has not caught up since
+     * @param lostOffset an offset that was ahead of the store. It stays refused after new writes have overtaken it
      */
     @Wire("Progress")
-    record OffsetState(String offset, long run, boolean isPaused, List<StoredSkip> skips, boolean isHeld) {
+    record OffsetState(
+            String offset,
+            long run,
+            boolean isPaused,
+            List<StoredSkip> skips,
+            boolean isHeld,
+            @Nullable String lostOffset) {
+        OffsetState(String offset, long run, boolean isPaused, List<StoredSkip> skips, boolean isHeld) {
+            this(offset, run, isPaused, skips, isHeld, null);
+        }
+
         OffsetState {
             skips = Objects.requireNonNullElse(skips, List.of());
         }
@@ -131,7 +143,7 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
             List<StoredSkip> latest =
                     new ArrayList<>(skips.subList(Math.max(0, skips.size() + 1 - MAX_RECORDED_SKIPS), skips.size()));
             latest.add(new StoredSkip(run, skipped));
-            return new OffsetState(offset, run, isPaused, List.copyOf(latest), isHeld);
+            return new OffsetState(offset, run, isPaused, List.copyOf(latest), isHeld, lostOffset);
         }
 
         /** Returns the keys of the events that are skipped in the current run. */
@@ -143,15 +155,19 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
         }
 
         OffsetState withOffset(String newOffset) {
-            return new OffsetState(newOffset, run, isPaused, skips, isHeld);
+            return new OffsetState(newOffset, run, isPaused, skips, isHeld, null);
+        }
+
+        OffsetState withLostOffset(String lost) {
+            return new OffsetState(offset, run, isPaused, skips, isHeld, lost);
         }
 
         OffsetState withPaused(boolean paused) {
-            return new OffsetState(offset, run, paused, skips, isHeld);
+            return new OffsetState(offset, run, paused, skips, isHeld, lostOffset);
         }
 
         OffsetState withHeld(boolean held) {
-            return new OffsetState(offset, run, isPaused, skips, held);
+            return new OffsetState(offset, run, isPaused, skips, held, lostOffset);
         }
 
         Position toPosition() {
@@ -580,11 +596,14 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
     }
 
     private Effect<Void> onFailed(Failed failed) {
-        if (failed.attempt() == attempt) {
-            String failedStep = phase == Phase.OPENING ? "Failed to read the offset" : "Failed to read the event log";
-            recordFailureAndBackOff(nextStall(null, failedStep + ": " + failed.reason()));
+        if (failed.attempt() != attempt) {
+            return done();
         }
-        return done();
+        boolean isOffsetLost = phase == Phase.READING && failed.reason().contains(History.UNRECORDED_RESTORE);
+        String offset = requireReader().offset().text();
+        String failedStep = phase == Phase.OPENING ? "Failed to read the offset" : "Failed to read the event log";
+        recordFailureAndBackOff(nextStall(null, failedStep + ": " + failed.reason()));
+        return isOffsetLost ? save(state().withLostOffset(offset)).thenDone() : done();
     }
 
     private String rememberAndDescribe(Throwable thrown) {
@@ -739,7 +758,7 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
 
     private @Nullable String eventKeyInProgress() {
         EntityEvent<?> event = phase == Phase.HANDLING ? requireReader().currentEvent() : null;
-        return event == null ? null : event.key();
+        return event == null ? null : EventRef.keyOf(event);
     }
 
     private boolean isCurrentStepOverdue() {

@@ -8,8 +8,14 @@ import dev.muster.persistence.EntityEvent;
  *
  * @param persistenceId the entity's type and id, separated by {@code |}
  * @param sequenceNr a number above those of all erased events, and below those of all later events with this id
+ * @param history as in an {@linkplain EntityEvent#history event}
  */
-public record EntityErasure(String persistenceId, long sequenceNr) {
+public record EntityErasure(String persistenceId, long sequenceNr, long history) {
+    /** Creates an erasure in a store that was never restored. */
+    public EntityErasure(String persistenceId, long sequenceNr) {
+        this(persistenceId, sequenceNr, 0);
+    }
+
     /** Returns the entity's id without the type prefix. */
     public String entityId() {
         return persistenceId.substring(persistenceId.indexOf('|') + 1);
@@ -20,6 +26,6 @@ public record EntityErasure(String persistenceId, long sequenceNr) {
      * differs from the {@linkplain dev.muster.persistence.EntityEvent#key key} of every event.
      */
     public String key() {
-        return EntityEvent.keyOf(persistenceId, sequenceNr);
+        return EntityEvent.keyOf(persistenceId, sequenceNr, history);
     }
 }

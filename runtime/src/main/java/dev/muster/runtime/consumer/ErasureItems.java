@@ -22,7 +22,7 @@ final class ErasureItems {
     }
 
     static EntityErasure toErasure(EntityEvent<?> item) {
-        return new EntityErasure(item.persistenceId(), item.sequenceNr());
+        return new EntityErasure(item.persistenceId(), item.sequenceNr(), item.history());
     }
 
     static <V> Function<EntityEvent<V>, CompletionStage<?>> dispatch(

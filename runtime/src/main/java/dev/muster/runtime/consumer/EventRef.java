@@ -14,7 +14,7 @@ import dev.muster.persistence.EntityEvent;
  */
 public record EventRef(String entityType, String entityId, long sequenceNr, String name) {
     /**
-     * Returns the event's key, which is the same as {@link dev.muster.persistence.EntityEvent#key}.
+     * Returns the event's key, which is {@link EntityEvent#key} without the history that a restore adds.
      *
      * @return a key such as {@code Order|17#3}
      */
@@ -23,6 +23,10 @@ public record EventRef(String entityType, String entityId, long sequenceNr, Stri
     }
 
     static String keyOf(String entityType, String entityId, long sequenceNr) {
-        return EntityEvent.keyOf(entityType + "|" + entityId, sequenceNr);
+        return EntityEvent.keyOf(entityType + "|" + entityId, sequenceNr, 0);
+    }
+
+    static String keyOf(EntityEvent<?> event) {
+        return EntityEvent.keyOf(event.persistenceId(), event.sequenceNr(), 0);
     }
 }

@@ -4,6 +4,7 @@ import dev.muster.membership.marker.GuardedBy;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.reading.ConsumerLog;
+import dev.muster.persistence.reading.History;
 import dev.muster.runtime.consumer.ConsumerHost.EventFeed;
 import dev.muster.runtime.consumer.ConsumerTarget.BatchOutcome;
 import dev.muster.sharding.bridge.StoredEventNames;
@@ -45,6 +46,7 @@ final class ShareReader<V> {
     private final ShareId shareId;
     private final long run;
     private final Set<String> skippedKeys;
+    private final @Nullable String lostOffset;
     private final LayoutElection election;
     private final ConsumerHost host;
     private final CompletionStage<?> previousReaderIdle;
@@ -86,6 +88,7 @@ final class ShareReader<V> {
         this.shareId = new ShareId(consumer.key(), share);
         this.run = from.run();
         this.skippedKeys = from.skippedKeys();
+        this.lostOffset = from.lostOffset();
         this.election = election;
         this.catchUp = new CatchUp(new BacklogScanner(consumer, share), handled);
         this.host = consumer.host();
@@ -99,6 +102,12 @@ final class ShareReader<V> {
         return previousReaderIdle
                 .thenCompose(idle -> consumer.target().readStartOffset(shareId, offset, control))
                 .thenCompose(from -> {
+                    if (from.text().equals(lostOffset)) {
+                        throw new IllegalStateException(
+                                "the offset [" + from.text() + "] was ahead of the store, which"
+                                        + " must have been " + History.UNRECORDED_RESTORE
+                                        + ". Stop the nodes and run that command. Then reset the consumer and rebuild its output");
+                    }
                     ShareLayout storedLayout = ShareLayout.fromStoredOffset(from);
                     offset = from;
                     layout = storedLayout;
@@ -131,6 +140,10 @@ final class ShareReader<V> {
             layout = ShareLayout.fromStoredOffset(wanted);
             hasReplacedOffset = true;
         });
+    }
+
+    EventOffset offset() {
+        return offset;
     }
 
     /** Returns the offset that the share must store after {@link #open}, or null if it has not changed. */
@@ -229,7 +242,7 @@ final class ShareReader<V> {
             if (ErasureItems.isErasure(stored)) {
                 erasedIds.add(stored.persistenceId());
             }
-            if (skippedKeys.contains(stored.key())) {
+            if (skippedKeys.contains(EventRef.keyOf(stored))) {
                 if (events.isEmpty()) {
                     return skipEvent(
                             new EventBatch<>(shareId, run, currentLayout, offset, List.of(stored), batchControl));
@@ -267,7 +280,7 @@ final class ShareReader<V> {
             handled.addAll(finished);
         }
         for (EntityEvent<Object> item : finished) {
-            if (ErasureItems.isErasure(item) && !skippedKeys.contains(item.key())) {
+            if (ErasureItems.isErasure(item) && !skippedKeys.contains(EventRef.keyOf(item))) {
                 consumer.erasureCount().increment();
             }
         }
@@ -334,11 +347,11 @@ final class ShareReader<V> {
     /** Returns whether the target has moved on from the event with this key to a later one in the current batch. */
     boolean hasMovedPastEvent(String eventKey) {
         EntityEvent<?> current = control.currentEvent();
-        List<String> keys = pendingEvents.stream().map(EntityEvent::key).toList();
+        List<String> keys = pendingEvents.stream().map(EventRef::keyOf).toList();
         return isDecoded
                 && current != null
                 && keys.contains(eventKey)
-                && keys.indexOf(current.key()) > keys.indexOf(eventKey);
+                && keys.indexOf(EventRef.keyOf(current)) > keys.indexOf(eventKey);
     }
 
     /** Returns the first unhandled event, or null if there is none. After a failure, this is the event that failed. */

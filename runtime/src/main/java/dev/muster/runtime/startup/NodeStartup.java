@@ -23,6 +23,7 @@ import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.health.StoreFault;
 import dev.muster.persistence.health.StoreHealth;
 import dev.muster.persistence.provider.ServedStore;
+import dev.muster.persistence.reading.CurrentHistory;
 import dev.muster.persistence.store.OpenStores;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.ReadyNode;
@@ -303,7 +304,10 @@ public final class NodeStartup {
                 .watch(() -> StoreHealth.of(system).faults().stream()
                         .anyMatch(fault -> fault.kind() != StoreFault.Kind.DAMAGED));
         CommitNoticeActor.start(system);
-        StoreEventHistory.of(system).setStore(() -> StoreReaders.openView(system));
+        StoreEventHistory.of(system)
+                .setStore(
+                        () -> StoreReaders.openView(system),
+                        CurrentHistory.of(system).id());
         this.releaseManager = new ReleaseManager(system.classicSystem(), plan.protocolHash());
 
         TimelineRecorder recorder = new TimelineRecorder(sharding, ApplicationCode.of(system));

@@ -252,7 +252,9 @@ public record StartupPlan(
             return () -> CompletableFuture.completedFuture("no journal, because no hosted entity stores anything");
         }
         try {
-            return store.provider().serve(system, checkedStore);
+            ServedStore served = store.provider().serve(system, checkedStore);
+            store.loadHistory(system, checkedStore.location());
+            return served;
         } catch (IllegalStateException e) {
             throw new StartFailure(String.valueOf(e.getMessage()), e);
         }

@@ -11,11 +11,18 @@ import dev.muster.persistence.provider.PostgresqlProvider;
 import dev.muster.persistence.provider.SqliteProvider;
 import dev.muster.persistence.provider.StoreDescription;
 import dev.muster.persistence.provider.StoreProvider;
+import dev.muster.persistence.reading.CurrentHistory;
+import dev.muster.persistence.reading.History;
+import dev.muster.persistence.reading.StoreReader;
 import dev.muster.persistence.store.DatabaseStore;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.settings.NodeSettings;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.apache.pekko.actor.BootstrapSetup;
@@ -32,6 +39,9 @@ import org.jspecify.annotations.Nullable;
 public final class NodeStore extends Setup {
     /** The key of the store's identity, which is empty on a node that has no store. */
     public static final String JOURNAL_IDENTITY_KEY = "muster.journal-identity";
+
+    private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(200);
 
     private final StoreProvider provider;
     private final Config config;
@@ -131,6 +141,43 @@ public final class NodeStore extends Setup {
             return provider.check(config);
         } catch (IllegalArgumentException | IllegalStateException e) {
             throw new StartFailure(String.valueOf(e.getMessage()), e);
+        }
+    }
+
+    /**
+     * Reads the store's restores, which the offsets and keys of events depend on. Blocks.
+     *
+     * @throws IllegalStateException if the store is a backup whose restore has not been recorded, or if it fails
+     */
+    public void loadHistory(ClassicActorSystemProvider system, String location) {
+        DatabaseStore store = provider.storeOf(system);
+        if (readWithRetries(location, () -> store.restores().isUnrecorded().join())) {
+            throw new IllegalStateException("the store in " + location + " was restored from a backup, and new events"
+                    + " would get the keys and offsets of lost ones; stop all nodes, and record the restore with muster"
+                    + " ctl restored. If this copy has every write, add --nothing-lost");
+        }
+        CurrentHistory.set(system, readWithRetries(location, () -> {
+            try (StoreReader reader = store.openReader()) {
+                return History.read(reader);
+            }
+        }));
+    }
+
+    /** Like the other reads of a start, this outlasts a failover. */
+    private static <T> T readWithRetries(String location, Supplier<T> read) {
+        long deadlineNanos = System.nanoTime() + RETRY_TIMEOUT.toNanos();
+        while (true) {
+            try {
+                return read.get();
+            } catch (IllegalStateException | CompletionException failed) {
+                if (System.nanoTime() - deadlineNanos >= 0
+                        || Thread.currentThread().isInterrupted()) {
+                    throw new IllegalStateException(
+                            "failed to read the restores of the store in " + location + ": " + failed.getMessage(),
+                            failed);
+                }
+                LockSupport.parkNanos(RETRY_DELAY.toNanos());
+            }
         }
     }
 

@@ -1,12 +1,12 @@
 package dev.muster.runtime.store;
 
 import com.typesafe.config.Config;
-import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValueFactory;
 import dev.muster.entities.journal.SystemStore;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.record.Witness;
+import dev.muster.persistence.cluster.ClusterStoreOptions;
 import dev.muster.persistence.command.StoreCommandResult;
 import dev.muster.persistence.ctl.Resharder;
 import dev.muster.persistence.sqlite.LockedJournal;
@@ -16,10 +16,8 @@ import dev.muster.sharding.bridge.startup.ShardCountChange.TypeSummary;
 import dev.muster.sharding.bridge.startup.StartupRejectedException;
 import dev.muster.sharding.cluster.placement.TypePlacement;
 import java.nio.file.Path;
-import java.sql.SQLException;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.concurrent.CompletionException;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -46,12 +44,13 @@ public final class StoreResharder implements Resharder {
     public StoreCommandResult reshard(Request request) {
         NodeSettings.Storage.Store kind =
                 NodeSettings.Storage.Store.valueOf(request.store().toUpperCase(Locale.ROOT));
-        Config config = systemConfig(request);
+        Config config = ClusterStoreOptions.systemConfig(request.store(), request.storeConfig());
         NodeStore store = new NodeStore(kind, config, null);
         String identity = store.provider().check(config).identity();
         Path file = store.description().file();
         if (file != null && request.isApplied()) {
-            requireUnused(file);
+            // SQLite drops the cluster record when its last user has stopped, so the file lock is the evidence.
+            LockedJournal.requireUnused(file);
         }
         ActorSystem system = ActorSystem.create(
                 "muster-ctl",
@@ -105,37 +104,6 @@ public final class StoreResharder implements Resharder {
                 0,
                 table + "The " + cluster + " now has " + count + ". Start its nodes with muster.shards = "
                         + request.shards() + ".");
-    }
-
-    /** Ignores the application's other settings, which could start a cluster member or load application classes. */
-    private static Config systemConfig(Request request) {
-        String plugins = "muster.persistence." + request.store();
-        return ConfigFactory.parseMap(Map.of(
-                        "pekko.loglevel",
-                        "off",
-                        "pekko.use-slf4j",
-                        "off",
-                        "pekko.stdout-loglevel",
-                        "off",
-                        "pekko.actor.provider",
-                        "local",
-                        "pekko.persistence.journal.plugin",
-                        plugins + ".journal",
-                        "pekko.persistence.snapshot-store.plugin",
-                        plugins + ".snapshot",
-                        "pekko.persistence.state.plugin",
-                        plugins + ".state"))
-                .withFallback(request.storeConfig())
-                .withFallback(ConfigFactory.defaultReference());
-    }
-
-    /** SQLite drops the cluster record when its last user has stopped, so the file lock is the evidence there. */
-    private static void requireUnused(Path file) {
-        try {
-            LockedJournal.open(file).close();
-        } catch (SQLException failed) {
-            throw LockedJournal.explain(file, failed);
-        }
     }
 
     /** A node is in the record before it acts, and a cluster that has come and gone leaves a higher revision. */

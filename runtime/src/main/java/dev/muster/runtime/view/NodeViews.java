@@ -9,6 +9,7 @@ import dev.muster.membership.retry.Backoff;
 import dev.muster.persistence.EventLog;
 import dev.muster.persistence.postgresql.PostgresqlViewStore;
 import dev.muster.persistence.reading.ConsumerLog;
+import dev.muster.persistence.reading.CurrentHistory;
 import dev.muster.persistence.store.DatabaseStore;
 import dev.muster.persistence.view.ViewStore;
 import dev.muster.persistence.view.ViewStore.Table;
@@ -103,7 +104,9 @@ public final class NodeViews implements AutoCloseable {
                 ? TableName.OWN_STORE
                 : TableName.ownerOf(system.settings().config().getString(NodeStore.JOURNAL_IDENTITY_KEY));
         Map<ViewDefinition<?>, TableName> owned = new LinkedHashMap<>();
-        tables.forEach((definition, table) -> owned.put(definition, table.withOwner(owner)));
+        tables.forEach((definition, table) -> owned.put(
+                definition,
+                table.withOwner(owner).inHistory(CurrentHistory.of(system).id())));
         this.views = new DeclaredViews(owned, table -> Objects.requireNonNull(host));
     }
 
@@ -378,6 +381,7 @@ public final class NodeViews implements AutoCloseable {
     private boolean isDeclared(TableName table) {
         Cluster cluster = Cluster.get(system);
         return !cluster.selfMember().status().equals(MemberStatus.up())
-                || membersOf(cluster.state()).stream().anyMatch(member -> member.hasRole(table.role()));
+                || (table.equals(table.inHistory(CurrentHistory.of(system).id()))
+                        && membersOf(cluster.state()).stream().anyMatch(member -> member.hasRole(table.role())));
     }
 }

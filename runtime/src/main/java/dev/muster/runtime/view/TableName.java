@@ -11,7 +11,7 @@ import java.util.List;
 /**
  * Identifies the stored rows of one definition of a view. Releases whose definitions differ have tables of their own.
  *
- * @param fingerprint see {@link ViewDefinition#fingerprint}
+ * @param fingerprint see {@link ViewDefinition#fingerprint} and {@link #inHistory}
  * @param owner identifies the store of the entities, because several clusters can share a database for views
  */
 public record TableName(String view, String fingerprint, String entityType, String owner) {
@@ -65,6 +65,16 @@ public record TableName(String view, String fingerprint, String entityType, Stri
         return new TableName(view, fingerprint, entityType, newOwner);
     }
 
+    /** Returns the table for a history of the store. A restore thus replaces rows that may show lost writes. */
+    TableName inHistory(long history) {
+        String suffix = history == 0 ? "" : "@" + Long.toHexString(history);
+        return new TableName(view, definitionFingerprint() + suffix, entityType, owner);
+    }
+
+    private String definitionFingerprint() {
+        return fingerprint.split("@", 2)[0];
+    }
+
     /** Returns whether a member's role is that of some table. */
     public static boolean isRole(String role) {
         return role.startsWith(ROLE_PREFIX);
@@ -77,6 +87,6 @@ public record TableName(String view, String fingerprint, String entityType, Stri
 
     /** Returns the role of the members that declare this table. */
     public String role() {
-        return ROLE_PREFIX + fingerprint;
+        return ROLE_PREFIX + definitionFingerprint();
     }
 }

@@ -1,5 +1,6 @@
 package dev.muster.runtime.web;
 
+import dev.muster.entities.foundation.subscription.PositionedFeed;
 import dev.muster.entities.foundation.subscription.SubscriptionFailures;
 import dev.muster.sharding.FeedPosition;
 import dev.muster.sharding.Update;
@@ -157,7 +158,7 @@ final class EncodingSubscription implements Flow.Subscriber<Object>, Flow.Subscr
 
     private boolean isExcluded(FeedPosition position) {
         return floor.sequenceNr() > 0
-                && position.epoch() == floor.epoch()
+                && PositionedFeed.areComparable(position, floor)
                 && position.sequenceNr() <= floor.sequenceNr();
     }
 

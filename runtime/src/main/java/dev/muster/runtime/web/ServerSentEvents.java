@@ -366,6 +366,6 @@ public final class ServerSentEvents {
     }
 
     private static boolean isBefore(FeedPosition position, FeedPosition other) {
-        return position.epoch() == other.epoch() && position.sequenceNr() < other.sequenceNr();
+        return PositionedFeed.areComparable(position, other) && position.sequenceNr() < other.sequenceNr();
     }
 }

@@ -13,7 +13,7 @@ class EventKeyTest {
     void a_key_that_fits_is_the_id_and_the_sequence_number() {
         String persistenceId = "Page|" + "x".repeat(IdempotencyKey.MAX_LENGTH - "Page|#17".length());
 
-        assertThat(EntityEvent.keyOf(persistenceId, 17)).isEqualTo(persistenceId + "#17");
+        assertThat(EntityEvent.keyOf(persistenceId, 17, 0)).isEqualTo(persistenceId + "#17");
     }
 
     @Test

@@ -58,7 +58,7 @@ import picocli.CommandLine.ScopeType;
             DrainCommand.class
         },
         footer =
-                "%nThe commands schema, upgrade-keyspace, cluster, reshard, and journal backup FILE|check|rescue|copy work directly on "
+                "%nThe commands schema, upgrade-keyspace, cluster, reshard, restored, and journal backup FILE|check|rescue|copy work directly on "
                         + "the store. Run them with ./muster ctl in a source checkout, or with the main class "
                         + "dev.muster.persistence.ctl.StoreCtl on your application's class path.",
         exitCodeListHeading = "Exit codes:%n",

@@ -1,5 +1,7 @@
 package dev.muster.ctl;
 
+import dev.muster.persistence.ctl.RestoredCommand;
+import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.runtime.Node;
@@ -22,6 +24,7 @@ class OnSqliteIT extends StoredEntitiesContract {
     void a_node_starts_from_a_backup_taken_by_a_running_node(@TempDir Path restored) throws IOException {
         CtlRun backup = run("journal", "backup", "--json");
         Files.copy(Path.of(backup.json().path("file").asText()), restored.resolve("journal.db"));
+        RestoredCommand.run(List.of("--data", restored.toString()), Map.of());
 
         try (Node node = Shop.serve(Node.named("restored")
                         .settings(Map.of("muster.changed-settings", "muster.cluster-name"))

@@ -6,8 +6,14 @@ import org.jspecify.annotations.Nullable;
 
 /** Where one subscriber is in its feed. It is plain data that the feed owns, guarded by the feed's lock. */
 final class Cursor {
+    /** Stands for the epoch that an entity's events have now. It is odd, so they never have this one. */
+    static final long CURRENT_EPOCH = -1;
+
     /** Whether the subscriber asked for a position, as opposed to starting from now. */
     final boolean isResumed;
+
+    /** Whether the subscriber asked for a sequence number, which applies to any epoch. */
+    final boolean takesEpochOfOwner;
 
     /** Whether the owner has answered a poll on the subscriber's behalf. Until then it gets nothing. */
     boolean isReady;
@@ -31,7 +37,8 @@ final class Cursor {
 
     Cursor(@Nullable FeedPosition start) {
         this.isResumed = start != null;
-        this.epoch = start == null ? 0 : start.epoch();
+        this.takesEpochOfOwner = start != null && start.epoch() == CURRENT_EPOCH;
+        this.epoch = start == null || takesEpochOfOwner ? 0 : start.epoch();
         this.position = start == null ? WatchKey.NO_POSITION : start.sequenceNr();
     }
 }

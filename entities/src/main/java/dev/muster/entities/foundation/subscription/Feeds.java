@@ -110,7 +110,7 @@ public final class Feeds {
             PollTarget target,
             Subscriptions.Source source,
             BiFunction<FeedPosition, PollResult.Entry, Update<T>> decoder,
-            @Nullable FeedPosition start)
+            @Nullable FeedPosition origin)
             implements PositionedFeed<T>, NamedPublisher {
         @Override
         public String sourceName() {
@@ -120,13 +120,27 @@ public final class Feeds {
         @Override
         public void subscribe(Flow.Subscriber<? super Update<T>> subscriber) {
             target.subscriptions()
-                    .<Update<T>>subscribe(source, () -> new SequenceFeed<>(target, source, decoder), start, subscriber);
+                    .<Update<T>>subscribe(
+                            source, () -> new SequenceFeed<>(target, source, decoder), origin, subscriber);
         }
 
         @Override
         public LivePublisher<Update<T>> after(FeedPosition position) {
             Objects.requireNonNull(position, "the position must not be null");
-            return new Sequence<>(target, source, decoder, position);
+            return position.equals(FeedPosition.START) ? after(0) : new Sequence<>(target, source, decoder, position);
+        }
+
+        @Override
+        public LivePublisher<Update<T>> after(long sequenceNr) {
+            long epoch = source.kind() == Subscriptions.Kind.EVENTS ? Cursor.CURRENT_EPOCH : 0;
+            return new Sequence<>(target, source, decoder, new FeedPosition(epoch, sequenceNr));
+        }
+
+        @Override
+        public @Nullable FeedPosition start() {
+            return origin != null && origin.epoch() == Cursor.CURRENT_EPOCH
+                    ? new FeedPosition(0, origin.sequenceNr())
+                    : origin;
         }
 
         @Override
@@ -134,7 +148,7 @@ public final class Feeds {
             Objects.requireNonNull(context, "the context must not be null");
             return source.kind() == Subscriptions.Kind.EVENTS
                     ? new Sequence<>(
-                            target, sourceOf(target, source.kind(), source.valueType(), context), decoder, start)
+                            target, sourceOf(target, source.kind(), source.valueType(), context), decoder, origin)
                     : this;
         }
 
@@ -149,7 +163,7 @@ public final class Feeds {
                     (position, entry) -> decoder.apply(position, entry) instanceof Update.Item<T> item
                             ? new Update.Item<>(position, new EventWithContext<>(item.value(), entry.context()))
                             : new Update.Gap<>(position, Update.GapReason.UNREADABLE),
-                    start);
+                    origin);
         }
     }
 

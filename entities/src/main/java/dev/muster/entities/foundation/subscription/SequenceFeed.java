@@ -147,6 +147,8 @@ final class SequenceFeed<T> extends SharedFeed<Update<T>> {
         if (!cursor.isResumed) {
             cursor.epoch = result.epoch();
             cursor.position = result.head();
+        } else if (cursor.takesEpochOfOwner) {
+            cursor.epoch = result.epoch();
         }
     }
 

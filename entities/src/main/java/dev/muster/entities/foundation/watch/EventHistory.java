@@ -10,4 +10,9 @@ public interface EventHistory {
 
     /** Adds the journal entries in the page's range to it, as far as it takes them. Does not block. */
     CompletionStage<ResultPage> fill(String persistenceId, ResultPage page);
+
+    /** Returns the epoch of the positions of events, which changes with each restore. It is even, and a topic's is odd. */
+    default long epoch() {
+        return 0;
+    }
 }

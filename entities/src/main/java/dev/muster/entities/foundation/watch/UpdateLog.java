@@ -53,9 +53,11 @@ public final class UpdateLog {
         return new UpdateLog(0, 10_000, 4 << 20);
     }
 
-    /** Returns an empty log that continues a journal after its highest sequence number. */
-    public static UpdateLog forEvents(long head) {
-        return new UpdateLog(head, 1000, 256 << 10);
+    /** Returns an empty log that continues a journal after its highest sequence number, in the store's epoch. */
+    public static UpdateLog forEvents(long epoch, long head) {
+        UpdateLog log = new UpdateLog(head, 1000, 256 << 10);
+        log.epoch = epoch;
+        return log;
     }
 
     /** Gives a topic's log its epoch, unless it has one. */
@@ -135,7 +137,7 @@ public final class UpdateLog {
 
     /** Returns what follows the position of a poll, or null if that has to be read from the journal. */
     public @Nullable PollResult read(WatchKey poll) {
-        boolean isTopic = epoch != 0;
+        boolean isTopic = epoch % 2 != 0;
         long position = poll.position();
         long floor = head - entries.size();
         if (position == WatchKey.NO_POSITION) {

@@ -69,7 +69,7 @@ class UpdateLogTest {
 
     @Test
     void events_before_the_latest_thousand_are_left_to_the_journal() {
-        UpdateLog events = UpdateLog.forEvents(10);
+        UpdateLog events = UpdateLog.forEvents(0, 10);
 
         append(events, 1001, 1);
 
@@ -79,7 +79,7 @@ class UpdateLogTest {
 
     @Test
     void an_event_larger_than_the_log_is_left_to_the_journal() {
-        UpdateLog events = UpdateLog.forEvents(0);
+        UpdateLog events = UpdateLog.forEvents(0, 0);
 
         append(events, 1, 300 << 10);
 
@@ -104,7 +104,7 @@ class UpdateLogTest {
         MemoryBudget budget = new MemoryBudget(1 << 20);
 
         for (int count = 0; count < 50; count++) {
-            UpdateLog log = UpdateLog.forEvents(0);
+            UpdateLog log = UpdateLog.forEvents(0, 0);
             log.chargeTo(budget);
             log.setFollowed(true);
             append(log, 300, 1000);

@@ -158,7 +158,7 @@ public final class SqlErrors {
     static String describeLoss(PostgresqlSettings settings) {
         return settings.describe()
                 + " has lost writes that it had acknowledged, probably because an outdated replica was promoted or a backup was restored. Bring back the server that has them, or stop all nodes and accept the loss with: "
-                + PostgresqlSchema.qualify("DELETE FROM muster.detected_loss", settings.schema());
+                + "muster ctl restored --they-are-stopped --database JDBC-URL --schema " + settings.schema();
     }
 
     static String stateOf(SQLException error) {

@@ -2,6 +2,7 @@ package dev.muster.persistence.sqlite.rescue;
 
 import dev.muster.persistence.sqlite.ChangeTable;
 import dev.muster.persistence.sqlite.SqliteConnections;
+import dev.muster.persistence.sqlite.SqliteRestores;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -59,7 +60,7 @@ public final class JournalBackup {
                 throw new IllegalArgumentException(
                         "[" + journal + "] has no events, snapshots or states yet, so there is nothing to back up");
             }
-            dropChanges(file.tempPath());
+            markAsBackup(file.tempPath());
             file.commit();
             return inspection;
         } catch (SQLException failed) {
@@ -84,11 +85,12 @@ public final class JournalBackup {
         }
     }
 
-    /** Makes views rebuild after a restore, even if new writes overtake their offsets first. */
-    private static void dropChanges(Path copy) throws SQLException {
+    /** Also drops the changes that views follow, because views are rebuilt after a restore. */
+    private static void markAsBackup(Path copy) throws SQLException {
         try (Connection connection = SqliteConnections.open(copy, new SQLiteConfig());
                 Statement statement = connection.createStatement()) {
             ChangeTable.drop(statement);
+            SqliteRestores.markAsBackup(statement);
         }
     }
 }

@@ -3,6 +3,7 @@ package dev.muster.persistence.sqlite.rescue;
 import dev.muster.persistence.sqlite.JournalConnection;
 import dev.muster.persistence.sqlite.JournalFiles;
 import dev.muster.persistence.sqlite.SqliteConnections;
+import dev.muster.persistence.sqlite.SqliteRestores;
 import dev.muster.persistence.sqlite.SqliteSettings;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -101,6 +102,7 @@ record JournalRescue(JournalInspection saved, RescueLosses losses) {
             journal.setAutoCommit(false);
             copyRows(pages, new RowCopier(journal), losses);
             EventChainRepair.repairAll(journal, losses);
+            SqliteRestores.markAsBackup(statement);
             journal.commit();
         }
     }

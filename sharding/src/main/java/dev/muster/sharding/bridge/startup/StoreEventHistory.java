@@ -35,6 +35,7 @@ public final class StoreEventHistory implements EventHistory, Extension {
 
     private final ThreadPoolExecutor readers;
     private volatile @Nullable Supplier<StoreView> store;
+    private volatile long epoch;
 
     private StoreEventHistory(ExtendedActorSystem system) {
         NodeThreads threads = NodeThreads.of(system);
@@ -47,8 +48,15 @@ public final class StoreEventHistory implements EventHistory, Extension {
         return ID.get(system);
     }
 
-    public void setStore(Supplier<StoreView> openView) {
+    /** Sets the store, with the id of its last restore, or 0 if there was none. */
+    public void setStore(Supplier<StoreView> openView, long restoreId) {
+        epoch = restoreId << 1;
         store = openView;
+    }
+
+    @Override
+    public long epoch() {
+        return epoch;
     }
 
     @Override

@@ -1,0 +1,84 @@
+package dev.muster.persistence.postgresql;
+
+import dev.muster.persistence.postgresql.connection.Connector;
+import dev.muster.persistence.postgresql.connection.PostgresqlSchema;
+import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
+import dev.muster.persistence.postgresql.connection.SqlErrors;
+import dev.muster.persistence.reading.History;
+import dev.muster.persistence.store.Restores;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Recognizes a restored dump by the object id of the table {@code store}, which the row {@code origin} of
+ * {@code log_cursor} remembers. A dump has the row, but its tables get new ids. Standbys, base backups and
+ * {@code pg_upgrade} keep both.
+ */
+public final class PostgresqlRestores implements Restores {
+    private static final String TABLE_ID = "'muster.store'::regclass::oid::bigint";
+
+    /** The query sees only a row that existed before the statement. */
+    private static final String HAS_OTHER_ORIGIN = "WITH added AS (INSERT INTO muster.log_cursor VALUES ('origin', "
+            + TABLE_ID + ") ON CONFLICT DO NOTHING) SELECT EXISTS (SELECT FROM muster.log_cursor WHERE name = 'origin'"
+            + " AND position <> " + TABLE_ID + ")";
+
+    private static final String SET_ORIGIN = "INSERT INTO muster.log_cursor VALUES ('origin', " + TABLE_ID
+            + ") ON CONFLICT (name) DO UPDATE SET position = excluded.position RETURNING position";
+
+    private final StoreContext context;
+
+    PostgresqlRestores(StoreContext context) {
+        this.context = context;
+    }
+
+    /** Removes the record of lost writes, which makes every other access fail. Blocks. */
+    public static void acceptLoss(PostgresqlSettings settings) {
+        try (Connection connection = Connector.open(settings);
+                Statement statement = connection.createStatement()) {
+            PostgresqlSchema.open(connection, settings.schema(), false);
+            statement.execute(PostgresqlSchema.qualify("DELETE FROM muster.detected_loss", settings.schema()));
+        } catch (SQLException unusable) {
+            throw new IllegalStateException(SqlErrors.describe(settings, unusable), unusable);
+        }
+    }
+
+    @Override
+    public CompletableFuture<Boolean> isUnrecorded() {
+        return context.database()
+                .control()
+                .run(session -> session.list(HAS_OTHER_ORIGIN, List.of(), row -> row.getBoolean(1))
+                        .get(0));
+    }
+
+    /** First numbers the events that the backup has without a position, because they belong to the old history. */
+    @Override
+    public CompletableFuture<History.Restore> describeRestore() {
+        return context.log()
+                .advance(List.of())
+                .thenCompose(progress -> progress.hasBacklog()
+                        ? describeRestore()
+                        : context.database()
+                                .reads()
+                                .run(session -> session.list(
+                                                "SELECT muster.log_position_before(?)",
+                                                List.of(Long.MAX_VALUE),
+                                                row -> new History.Restore(System.currentTimeMillis(), row.getLong(1)))
+                                        .get(0)));
+    }
+
+    @Override
+    public CompletableFuture<List<String>> listClusters() {
+        return context.database()
+                .reads()
+                .run(session ->
+                        session.list("SELECT name FROM muster.cluster_record", List.of(), row -> row.getString(1)));
+    }
+
+    @Override
+    public CompletableFuture<?> markRecorded() {
+        return context.database().control().run(session -> session.list(SET_ORIGIN, List.of(), row -> true));
+    }
+}
