@@ -135,10 +135,14 @@ final class MemberAgreement {
 
     /** Returns whether the neighbor is in sync, also if this node has only now received what the neighbor reported. */
     boolean isInSync(Neighbor neighbor) {
-        if (isEqual(neighbor.agreedDepartedHash, departedHash())) {
+        if (neighbor.reportedDepartedHash == null) {
+            return false; // This spares the hash, which visits every shard.
+        }
+        long hash = departedHash();
+        if (isEqual(neighbor.agreedDepartedHash, hash)) {
             return true;
         }
-        boolean isMatch = isEqual(neighbor.reportedDepartedHash, departedHash());
+        boolean isMatch = isEqual(neighbor.reportedDepartedHash, hash);
         if (isMatch) {
             markInSync(neighbor);
         }

@@ -52,10 +52,11 @@ class ProcessorLoadTest {
         assertThat(busy.run.nodes()).hasSize(27).noneMatch(node -> node.hasLostLease);
     }
 
+    /** With {@code -Dmuster.nodes=1000}, this takes twenty minutes and 7 GB of heap. */
     @Test
     @Tag("chaos")
-    void a_thousand_nodes_survive_the_loss_of_a_quarter() {
-        int nodes = Integer.getInteger("muster.nodes", 1000);
+    void a_large_cluster_survives_the_loss_of_a_quarter() {
+        int nodes = Integer.getInteger("muster.nodes", 200);
         LoadedCluster cluster = new LoadedCluster(SEED, nodes, nodes, MILLI / 20);
 
         long messages = countMessagesOfKill(cluster);
