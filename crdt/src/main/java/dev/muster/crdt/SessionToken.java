@@ -4,6 +4,7 @@ import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Key;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
+import dev.muster.membership.wire.InvalidInputException;
 import dev.muster.membership.wire.MalformedFrameException;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -76,13 +77,13 @@ public record SessionToken(SortedMap<Integer, CausalContext> seen, long content)
             return NONE;
         }
         if (text.length() > MOST_CHARACTERS) {
-            throw new IllegalArgumentException(
+            throw new InvalidInputException(
                     "A session token must have at most " + MOST_CHARACTERS + " characters, had " + text.length());
         }
         try {
             return decode(new FrameReader(Base64.getUrlDecoder().decode(text), VERSION));
         } catch (MalformedFrameException | IllegalArgumentException malformed) {
-            throw new IllegalArgumentException("text must be a valid session token: " + malformed.getMessage());
+            throw new InvalidInputException("text must be a valid session token", malformed);
         }
     }
 

@@ -338,7 +338,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      * <p>A step that has succeeded, but is stuck because its result cannot be stored, is compensated too, with a plan
      * that lacks that result.
      *
-     * @param reason reported by {@link WorkflowStatus#reason()}; truncated to 500 characters
+     * @param reason reported by {@link WorkflowStatus#reason()}, which outside callers may see; truncated to 500 characters
      */
     public static <W extends Workflow<W, P>, P> Request<W, WorkflowStatus> undo(String reason) {
         return new Undo<>(sanitizeReason(reason));
@@ -353,7 +353,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      *
      * @param step the name of the current step or the path of a branch. The request is rejected unless it has a call
      *     with an unknown outcome
-     * @param reason reported by {@link WorkflowStatus#reason()}; truncated to 500 characters
+     * @param reason reported by {@link WorkflowStatus#reason()}, which outside callers may see; truncated to 500 characters
      */
     public static <W extends Workflow<W, P>, P> Request<W, WorkflowStatus> undoAssumingNoEffect(
             String step, String reason) {
@@ -730,7 +730,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      * Returns an action that rejects the step, so that the workflow compensates its completed steps. If an earlier
      * attempt at this step made a call whose outcome is unknown, the workflow becomes stuck instead.
      *
-     * @param reason reported by {@link WorkflowStatus#reason()}; truncated to 500 characters
+     * @param reason reported by {@link WorkflowStatus#reason()}, which outside callers may see; truncated to 500 characters
      */
     protected final <R> WorkflowAction<R> refuse(String reason) {
         return new WorkflowAction<>(Wiring.workflows().actions().refuse("", sanitizeReason(reason)));

@@ -1,5 +1,8 @@
 package dev.muster.sharding;
 
+import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonValue;
+import dev.muster.entityapi.spi.Redaction;
 import dev.muster.sharding.WorkflowStatus.Phase;
 import java.time.Instant;
 
@@ -10,12 +13,16 @@ import java.time.Instant;
  * @param step the name of the step that is running, waiting or being compensated; empty before the start and after the
  *     end
  * @param since when the workflow reached that step, or when it finished
- * @param reason the last failure at this step, or else the reason why the workflow was aborted; empty if nothing has
- *     failed. While a call waits for a rate limit, the text names that limit first. It can quote an exception, so the
- *     HTTP API and the JSON of pages have only the reason of an undone workflow, and only if it quotes none
+ * @param detail the last failure at this step, or else the reason why the workflow was aborted; empty if nothing has
+ *     failed. While a call waits for a rate limit, the text names that limit first. It can quote an exception, so it is
+ *     for logs and operators, and JSON has {@link #reason()} in its place
  */
 @Wire("Workflow.Status")
-public record WorkflowStatus(Phase phase, String step, Instant since, String reason) {
+public record WorkflowStatus(
+        Phase phase,
+        String step,
+        Instant since,
+        @Wire("reason") @JsonAlias("reason") String detail) {
     /** The overall state of a workflow. */
     @Wire("Workflow.StatusPhase")
     public enum Phase {
@@ -48,4 +55,27 @@ public record WorkflowStatus(Phase phase, String step, Instant since, String rea
     public boolean isOver() {
         return phase == Phase.DONE || phase == Phase.UNDONE;
     }
+
+    /**
+     * Returns why the workflow has been undone, in words that can be shown to callers outside the application: the
+     * rejection, the missed deadline or the text of an {@link Workflow#undo}, and otherwise a fixed sentence. It never
+     * quotes an exception, and is empty in every phase but {@link Phase#UNDONE}.
+     */
+    public String reason() {
+        return phase == Phase.UNDONE ? Redaction.toVisibleReason(detail) : "";
+    }
+
+    /** Has the {@link #reason()}, and omits the {@link #detail()}. */
+    @Override
+    public final String toString() {
+        return "WorkflowStatus[phase=" + phase + ", step=" + step + ", since=" + since + ", reason=" + reason() + "]";
+    }
+
+    /** An application's own Jackson mapper, such as that of a Spring controller, writes this instead. */
+    @JsonValue
+    Visible toVisible() {
+        return new Visible(phase, step, since, reason(), isOver());
+    }
+
+    record Visible(Phase phase, String step, Instant since, String reason, boolean over) {}
 }

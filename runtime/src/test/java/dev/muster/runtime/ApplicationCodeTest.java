@@ -265,6 +265,10 @@ class ApplicationCodeTest {
                                 "throws-error-readiness-check",
                                 "throws-unprintable-readiness-check",
                                 "never-returns-readiness-check"));
+        assertThat(node.readiness().faults())
+                .filteredOn(fault -> fault.check().startsWith("throws"))
+                .extracting(Readiness.Fault::detail)
+                .containsOnly("the check has thrown an exception; see the node's log");
     }
 
     @Test

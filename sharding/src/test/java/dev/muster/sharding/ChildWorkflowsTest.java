@@ -158,7 +158,7 @@ class ChildWorkflowsTest {
         });
 
         assertThat(end())
-                .extracting(WorkflowStatus::phase, WorkflowStatus::reason)
+                .extracting(WorkflowStatus::phase, WorkflowStatus::detail)
                 .containsExactly(Phase.UNDONE, "sold out");
         assertThat(log).containsExactly("book", "cancel REFUSED");
     }
@@ -319,7 +319,7 @@ class ChildWorkflowsTest {
     void endless_nesting_is_refused() {
         start(w -> w.addChild("child"), w -> w.addChild("child"));
 
-        assertThat(end().reason()).isEqualTo("child workflows may be nested at most 16 deep");
+        assertThat(end().detail()).isEqualTo("child workflows may be nested at most 16 deep");
     }
 
     @Test
@@ -433,7 +433,7 @@ class ChildWorkflowsTest {
         WorkflowStatus status = refuseCourier();
 
         assertThat(status.phase()).isEqualTo(Phase.STUCK);
-        assertThat(status.reason()).contains("[prepare/child]", "repeatOnRetry(true)");
+        assertThat(status.detail()).contains("[prepare/child]", "repeatOnRetry(true)");
         assertThat(log).containsExactly("pay", "book", "cancel PARENT");
     }
 

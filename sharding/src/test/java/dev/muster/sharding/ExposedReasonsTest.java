@@ -4,13 +4,18 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
 import dev.muster.entityapi.client.RequestJson;
+import dev.muster.entityapi.codec.JsonEncoder;
 import dev.muster.entityapi.spi.Redaction;
 import dev.muster.sharding.Scripted.Harness;
 import dev.muster.sharding.Scripted.Note;
 import dev.muster.sharding.Scripted.Plan;
 import dev.muster.sharding.Scripted.Service;
 import dev.muster.workflows.saga.WorkflowState;
+import java.io.IOException;
+import java.io.StringWriter;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
 
@@ -23,9 +28,17 @@ class ExposedReasonsTest {
     private static final class Disguised extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
+        Disguised() {
+            this("secret");
+        }
+
+        Disguised(String text) {
+            super(text);
+        }
+
         @Override
         public String toString() {
-            return "secret";
+            return String.valueOf(getMessage());
         }
     }
 
@@ -49,7 +62,7 @@ class ExposedReasonsTest {
         bank.last().completeExceptionally(new Disguised());
         flow.kit.advance(ofSeconds(1));
 
-        assertThat(flow.status().reason()).isEqualTo("secret");
+        assertThat(flow.status().detail()).isEqualTo("secret");
         assertThat(jsonOf(flow.status())).contains("\"reason\":\"\"");
     }
 
@@ -57,7 +70,7 @@ class ExposedReasonsTest {
     void the_exception_that_has_undone_a_workflow_is_hidden_whatever_its_text() {
         WorkflowStatus status = undoneBy(new Disguised()).status();
 
-        assertThat(status.reason()).contains("secret");
+        assertThat(status.detail()).contains("secret");
         assertThat(jsonOf(status)).contains(Redaction.UNDONE).doesNotContain("secret");
     }
 
@@ -103,5 +116,34 @@ class ExposedReasonsTest {
         flow.advanceHours(1);
 
         assertThat(jsonOf(flow.status())).contains("was not done in time");
+    }
+
+    @Test
+    void the_reason_and_the_text_of_a_status_are_safe_to_show() {
+        Harness retried = new Harness(w -> w.calling("charge", bank));
+        bank.last().completeExceptionally(new Disguised());
+        WorkflowStatus running = retried.status();
+        WorkflowStatus undone = undoneBy(new Disguised()).status();
+
+        assertThat(running.reason()).isEmpty();
+        assertThat(undone.reason()).isEqualTo(Redaction.UNDONE);
+        assertThat(running + " " + undone).doesNotContain("secret");
+        assertThat(undoneBy(new RequestRejected("declined")).status().reason()).isEqualTo("declined");
+    }
+
+    @Test
+    void the_json_of_the_history_quotes_no_exception() throws IOException {
+        WorkflowDetails details = undoneBy(new Disguised("java.net.ConnectException: secret"))
+                .kit
+                .ask(Scripted.describeRun())
+                .reply();
+        StringWriter json = new StringWriter();
+
+        try (JsonGenerator out = new JsonFactory().createGenerator(json)) {
+            JsonEncoder.write(out, details);
+        }
+
+        assertThat(details.history().toString()).contains("secret");
+        assertThat(json.toString()).contains("charge").doesNotContain("secret");
     }
 }

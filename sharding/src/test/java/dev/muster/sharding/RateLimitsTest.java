@@ -166,7 +166,7 @@ class RateLimitsTest {
         app.advance(Duration.ofSeconds(1));
 
         assertThat(status("2").phase()).isEqualTo(Phase.WAITING);
-        assertThat(status("2").reason()).isEqualTo("waiting for the rate limit [provider]");
+        assertThat(status("2").detail()).isEqualTo("waiting for the rate limit [provider]");
         assertThat(ask("2", Payment.describeRun()).waitingFor())
                 .isEqualTo("the turn of [charge] under the rate limit [provider]");
     }
@@ -761,7 +761,7 @@ class RateLimitsTest {
         start(1);
         app.advance(Duration.ofSeconds(10));
 
-        assertThat(status("0").reason())
+        assertThat(status("0").detail())
                 .startsWith("waiting for the rate limit [provider]; last failure: ")
                 .endsWith("refused");
     }
@@ -806,7 +806,7 @@ class RateLimitsTest {
 
         assertThat(orders(3))
                 .allMatch(order -> status(order).phase() == Phase.DONE
-                        && status(order).reason().isEmpty());
+                        && status(order).detail().isEmpty());
     }
 
     @Test
@@ -834,7 +834,7 @@ class RateLimitsTest {
         WorkflowStatus status = app.await(app.entity(Misplaced.class, "a").ask(Misplaced.start(new Plan("a"))));
 
         assertThat(status.phase()).isEqualTo(Phase.STUCK);
-        assertThat(status.reason()).contains("has limit(...), which applies to call(...) and callBlocking(...)");
+        assertThat(status.detail()).contains("has limit(...), which applies to call(...) and callBlocking(...)");
     }
 
     @Test

@@ -118,7 +118,7 @@ class RolledBackReleaseTest {
             assertThat(app.cluster().runningNodes().stream()
                             .flatMap(node -> node.stuckWorkflows().findByType("Trip", app.now()).values().stream()))
                     .singleElement()
-                    .extracting(WorkflowStatus::reason)
+                    .extracting(WorkflowStatus::detail)
                     .asString()
                     .contains("deploy it again");
             app.switchTo(New.node());

@@ -390,7 +390,7 @@ class RunWorkflowTest {
         assertThatThrownBy(() -> await(app.entity(Leak.class, "a").ask(Leak.run(Plan.of("call")), ofMinutes(1))))
                 .hasMessage(UNDONE_TEXT);
         assertThatThrownBy(() -> await(run("child-fails", false, ofMinutes(1)))).hasMessage(UNDONE_TEXT);
-        assertThat(bid.await(Bid.status()).reason()).contains("secret");
+        assertThat(bid.await(Bid.status()).detail()).contains("secret");
     }
 
     @ParameterizedTest
@@ -432,7 +432,7 @@ class RunWorkflowTest {
         EntityRef<Reserve> reserve = app.entity(Reserve.class, "1");
 
         assertThatThrownBy(() -> reserve.await(Reserve.run("plan"))).hasMessage("no");
-        assertThat(reserve.await(Reserve.status()).reason()).isEqualTo("[reserve/supplier] no");
+        assertThat(reserve.await(Reserve.status()).detail()).isEqualTo("[reserve/supplier] no");
     }
 
     @ParameterizedTest

@@ -129,7 +129,7 @@ class WorkflowBranchesTest {
         succeed(flow, "b");
 
         assertThat(flow.position()).isEqualTo("UNDONE");
-        assertThat(flow.status().reason()).isEqualTo("[ship/c] sold out");
+        assertThat(flow.status().detail()).isEqualTo("[ship/c] sold out");
         assertThat(undone).containsExactly("b", "a");
         assertThat(services).doesNotContainKey("d");
     }
@@ -172,7 +172,7 @@ class WorkflowBranchesTest {
         Harness flow = shipping();
         fail(flow, "a", new IOException("connection reset"));
         succeed(flow, "b");
-        assertThat(flow.kit.ask(Scripted.undo("canceled")).reply().reason())
+        assertThat(flow.kit.ask(Scripted.undo("canceled")).reply().detail())
                 .contains("waiting for the outcome of the call of [ship/a]");
 
         flow.kit.ask(Scripted.undoAssumingNoEffect("ship/a", "checked"));
@@ -261,7 +261,7 @@ class WorkflowBranchesTest {
     void more_than_1000_items_are_refused() {
         items = numbers(1001);
 
-        assertThat(shipping().status().reason()).contains("at most 1000 items, had 1001");
+        assertThat(shipping().status().detail()).contains("at most 1000 items, had 1001");
         assertThat(services).isEmpty();
     }
 
@@ -269,7 +269,7 @@ class WorkflowBranchesTest {
     void duplicate_keys_are_refused() {
         items = List.of("a", "b", "a");
 
-        assertThat(shipping().status().reason()).isEqualTo("the step [ship] has two items with the key [a]");
+        assertThat(shipping().status().detail()).isEqualTo("the step [ship] has two items with the key [a]");
     }
 
     @Test
@@ -277,7 +277,7 @@ class WorkflowBranchesTest {
         for (String key : List.of("", "x".repeat(201), "\uD83D is cut")) {
             items = List.of("a", key);
 
-            assertThat(shipping().status().reason()).contains("needs keys of 1 to 200", "item 2");
+            assertThat(shipping().status().detail()).contains("needs keys of 1 to 200", "item 2");
         }
     }
 
@@ -288,7 +288,7 @@ class WorkflowBranchesTest {
         Harness flow = new Harness(w ->
                 numbers(6).forEach(name -> w.forEach(name, plan -> items, item -> item, (plan, item) -> w.nothing())));
 
-        assertThat(flow.status().reason()).contains("at most 5000 items in total");
+        assertThat(flow.status().detail()).contains("at most 5000 items in total");
     }
 
     @Test
@@ -309,7 +309,7 @@ class WorkflowBranchesTest {
         Harness flow = shipping();
         items = List.of("a", "b", "d");
         succeed(flow, "a");
-        assertThat(flow.status().reason()).contains("the plan no longer has the item [c]");
+        assertThat(flow.status().detail()).contains("the plan no longer has the item [c]");
 
         flow.kit.ask(Scripted.skip("ship"));
         succeed(flow, "b", "d");
@@ -333,7 +333,7 @@ class WorkflowBranchesTest {
         flow.kit.ask(Scripted.undo("canceled"));
 
         assertThat(flow.position()).isEqualTo("STUCK both");
-        assertThat(flow.status().reason()).contains("this release has no branch [both/b]");
+        assertThat(flow.status().detail()).contains("this release has no branch [both/b]");
         assertThat(undone).containsExactly("a");
     }
 
@@ -355,7 +355,7 @@ class WorkflowBranchesTest {
 
         flow.kit.ask(Scripted.undo("canceled"));
 
-        assertThat(flow.status().reason()).contains("this release has no branch [both/b]");
+        assertThat(flow.status().detail()).contains("this release has no branch [both/b]");
     }
 
     @Test
@@ -409,13 +409,13 @@ class WorkflowBranchesTest {
         assertThat(flows).extracting(Harness::position).containsOnly("STUCK ship");
         assertThat(flows)
                 .allMatch(flow ->
-                        flow.status().reason().contains(thrown.getClass().getName()));
+                        flow.status().detail().contains(thrown.getClass().getName()));
     }
 
     @Test
     void a_null_key_makes_the_step_stuck() {
         items = Collections.singletonList(null);
 
-        assertThat(shipping().status().reason()).contains("the key of an item must not be null");
+        assertThat(shipping().status().detail()).contains("the key of an item must not be null");
     }
 }

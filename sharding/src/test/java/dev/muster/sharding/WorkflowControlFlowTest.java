@@ -246,7 +246,7 @@ class WorkflowControlFlowTest {
     void a_loop_that_never_waits_is_stuck_and_can_be_undone() {
         Harness flow = new Harness(w -> w.idle("spin").next("spin"));
 
-        assertThat(flow.status().reason()).contains("a loop has run too many steps without waiting");
+        assertThat(flow.status().detail()).contains("a loop has run too many steps without waiting");
         assertThat(flow.kit.ask(Scripted.undo("enough")).reply().isOver()).isTrue();
     }
 

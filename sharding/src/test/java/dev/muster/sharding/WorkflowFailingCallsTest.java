@@ -182,7 +182,7 @@ class WorkflowFailingCallsTest {
         Harness flow = order();
         failUnknown(flow);
 
-        assertThat(flow.kit.ask(Scripted.undo("canceled")).reply().reason())
+        assertThat(flow.kit.ask(Scripted.undo("canceled")).reply().detail())
                 .endsWith("the undo is waiting for the outcome of the call of [charge], which may have taken effect");
         assertThat(releases.keys).isEmpty();
     }
@@ -206,7 +206,7 @@ class WorkflowFailingCallsTest {
         bank.last().completeExceptionally(new CallHadNoEffect("connection refused"));
 
         assertThat(flow.kit.ask(Scripted.undo("canceled")).reply())
-                .extracting(WorkflowStatus::step, WorkflowStatus::reason)
+                .extracting(WorkflowStatus::step, WorkflowStatus::detail)
                 .containsExactly("hold", "canceled");
     }
 

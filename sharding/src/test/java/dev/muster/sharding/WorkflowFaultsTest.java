@@ -61,7 +61,7 @@ class WorkflowFaultsTest {
 
     private static void assertStuck(Harness flow, String step, Throwable thrown) {
         assertThat(flow.position()).isEqualTo("STUCK " + step);
-        assertThat(flow.status().reason()).contains(thrown.getClass().getName());
+        assertThat(flow.status().detail()).contains(thrown.getClass().getName());
     }
 
     private Plan keepUnlessBroken(Plan plan, Object result) {
@@ -174,7 +174,7 @@ class WorkflowFaultsTest {
         bank.last().completeExceptionally(new RequestRejected("already paid"));
 
         assertThat(flow.position()).isEqualTo("STUCK charge");
-        assertThat(flow.status().reason()).contains("already paid");
+        assertThat(flow.status().detail()).contains("already paid");
     }
 
     @ParameterizedTest
@@ -188,7 +188,7 @@ class WorkflowFaultsTest {
         flow.advanceHours(3);
 
         assertThat(flow.position()).isEqualTo("STUCK charge");
-        assertThat(flow.status().reason()).contains("the result of [charge] cannot be stored");
+        assertThat(flow.status().detail()).contains("the result of [charge] cannot be stored");
         assertThat(bank.keys).hasSize(1);
     }
 
@@ -251,7 +251,7 @@ class WorkflowFaultsTest {
     void undo_compensates_an_ask_whose_reply_cannot_be_stored() {
         Harness flow = depositing((plan, balance) -> new Plan("\uD83D"));
         flow.kit.sent().get(0).reply(5L);
-        assertThat(flow.status().reason()).contains("the result of [deposit] cannot be stored");
+        assertThat(flow.status().detail()).contains("the result of [deposit] cannot be stored");
 
         flow.kit.ask(Scripted.undo("canceled"));
         flow.kit.advance(Duration.ofSeconds(1));
@@ -275,8 +275,8 @@ class WorkflowFaultsTest {
 
         undone.kit.ask(Scripted.undo("cut \uD83D"));
 
-        assertThat(refused.status().reason()).isEqualTo("no reason was given");
-        assertThat(undone.status().reason()).isEqualTo("cut \uFFFD");
+        assertThat(refused.status().detail()).isEqualTo("no reason was given");
+        assertThat(undone.status().detail()).isEqualTo("cut \uFFFD");
     }
 
     @Test
@@ -358,13 +358,13 @@ class WorkflowFaultsTest {
         Harness flow = callingOnce((w, plan) -> w.refuse("the offer is over"));
         flow.advanceHours(1);
         assertThat(flow.position()).isEqualTo("STUCK charge");
-        assertThat(flow.status().reason()).contains("may have succeeded", "the offer is over");
+        assertThat(flow.status().detail()).contains("may have succeeded", "the offer is over");
 
         flow.kit.ask(Scripted.skip("charge"));
         refunds.last().complete("refunded");
 
         assertThat(flow.position()).isEqualTo("UNDONE");
-        assertThat(flow.status().reason()).isEqualTo("the offer is over");
+        assertThat(flow.status().detail()).isEqualTo("the offer is over");
     }
 
     @Test

@@ -161,7 +161,7 @@ class WorkflowOnNodeTest {
         purchase.await(Purchase.undo("too dear"));
         Awaitility.await().atMost(LONG).until(() -> WORLD.answers.size() == 2);
         WORLD.last().complete("");
-        assertThat(purchase.await(Purchase.end()).reason()).isEqualTo("too dear");
+        assertThat(purchase.await(Purchase.end()).detail()).isEqualTo("too dear");
         assertThat(purse("ann").await(new Purse.Balance())).isEqualTo(10);
     }
 
@@ -178,7 +178,7 @@ class WorkflowOnNodeTest {
         purchase.await(Purchase.skip("second thoughts"));
 
         assertThat(sharding.stuck(Purchase.class)).containsOnlyKeys("stuck");
-        assertThat(sharding.stuck(Purchase.class).get("stuck").reason()).contains("a bug");
+        assertThat(sharding.stuck(Purchase.class).get("stuck").detail()).contains("a bug");
         assertThat(sharding.stuckWorkflows()).containsEntry("Purchase", 1).containsEntry("Transfer", 0);
         WORLD.isBroken = false;
         purchase.ask(Purchase.retry());
@@ -193,7 +193,7 @@ class WorkflowOnNodeTest {
         EntityRef<Greeting> stored = sharding.entity(Greeting.class, "stored");
         EntityRef<Greeting> called = sharding.entity(Greeting.class, "called");
 
-        assertThat(stored.await(Greeting.start(new Greeting.Plan(true, "hi"))).reason())
+        assertThat(stored.await(Greeting.start(new Greeting.Plan(true, "hi"))).detail())
                 .contains("Mailer stores nothing, so it could not know which messages it has handled");
         called.await(Greeting.start(new Greeting.Plan(false, "hi")));
         called.await(Greeting.end());
@@ -209,7 +209,7 @@ class WorkflowOnNodeTest {
         Awaitility.await()
                 .atMost(LONG)
                 .until(() -> saving.await(Saving.status()).phase() == Phase.STUCK);
-        assertThat(saving.await(Saving.status()).reason()).contains("a bug");
+        assertThat(saving.await(Saving.status()).detail()).contains("a bug");
         assertThat(sharding.stuck(Saving.class)).containsOnlyKeys("s");
     }
 
@@ -225,7 +225,7 @@ class WorkflowOnNodeTest {
             archiving.await(Archiving.status()); // Reactivates the workflow after each failed write.
             return sharding.stuck(Archiving.class).containsKey(kind);
         });
-        assertThat(sharding.stuck(Archiving.class).get(kind).reason()).contains("has not been written");
+        assertThat(sharding.stuck(Archiving.class).get(kind).detail()).contains("has not been written");
         assertThat(archiving.once("skip").await(Archiving.skip("fetch")).phase())
                 .isEqualTo(Phase.DONE);
         assertThat(sharding.stuck(Archiving.class)).doesNotContainKey(kind);

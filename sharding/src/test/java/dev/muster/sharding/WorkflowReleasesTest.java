@@ -58,7 +58,7 @@ class WorkflowReleasesTest {
         flow.advanceHours(1);
 
         assertThat(flow.position()).isEqualTo("STUCK amend");
-        assertThat(flow.status().reason()).contains("the loop of [review]");
+        assertThat(flow.status().detail()).contains("the loop of [review]");
         assertThat(flow.kit.ask(Scripted.skip("amend")).rejection()).isPresent();
         assertThat(flow.kit.ask(Scripted.skip("amend", "review")).reply().step())
                 .isEqualTo("review");
@@ -95,7 +95,7 @@ class WorkflowReleasesTest {
                 w -> (isNew ? List.of("c", "a", "b") : List.of("a", "b", "c")).forEach(name -> resting(w, name)));
         switchRelease(flow);
         flow.advanceHours(1);
-        assertThat(flow.status().reason()).contains("would miss [c]");
+        assertThat(flow.status().detail()).contains("would miss [c]");
 
         flow.kit.ask(Scripted.skip("a", "c"));
         flow.advanceHours(1);
@@ -225,7 +225,7 @@ class WorkflowReleasesTest {
     void a_removed_undo_makes_the_workflow_stuck_until_it_is_restored(String shape) {
         Harness flow = undoingWithoutTheRefund(shape);
         assertThat(flow.position()).isEqualTo("STUCK pay");
-        assertThat(flow.status().reason()).contains("has no undo for [pay", "undo(plan -> nothing())");
+        assertThat(flow.status().detail()).contains("has no undo for [pay", "undo(plan -> nothing())");
 
         switchRelease(flow);
         flow.kit.ask(Scripted.retry());
@@ -327,7 +327,7 @@ class WorkflowReleasesTest {
         switchRelease(flow);
         flow.advanceHours(1);
 
-        assertThat(flow.status().reason()).contains("would miss [screen]");
+        assertThat(flow.status().detail()).contains("would miss [screen]");
     }
 
     @Test

@@ -76,7 +76,7 @@ class WorkflowRetriesTest {
         Harness flow = payroll("month", declared);
         flow.advanceHours(21);
         assertThat(flow.position()).isEqualTo("STUCK pay");
-        assertThat(flow.status().reason()).contains("[pay/ann]", "repeatOnRetry(false)");
+        assertThat(flow.status().detail()).contains("[pay/ann]", "repeatOnRetry(false)");
 
         declared.set(Optional.of(repeats));
         flow.kit.restart();
@@ -119,7 +119,7 @@ class WorkflowRetriesTest {
         List.copyOf(flow.kit.sent()).forEach(sent -> sent.reply(1L));
 
         assertThat(flow.position()).isEqualTo("STUCK offer");
-        assertThat(flow.status().reason()).contains("[offer/other]");
+        assertThat(flow.status().detail()).contains("[offer/other]");
     }
 
     record Salary(String name, Object details) {}
@@ -196,7 +196,7 @@ class WorkflowRetriesTest {
         List.copyOf(flow.kit.sent()).forEach(sent -> sent.reply(1L));
 
         assertThat(flow.position()).isEqualTo("STUCK offer");
-        assertThat(flow.status().reason()).contains("[offer/other]");
+        assertThat(flow.status().detail()).contains("[offer/other]");
     }
 
     record Tagged(Set<String> tags) implements Request<Purse, Long> {}
@@ -283,7 +283,7 @@ class WorkflowRetriesTest {
         Harness flow = replacingThePayout(keepsOldStep);
 
         assertThat(flow.position()).isEqualTo("STUCK again");
-        assertThat(flow.status().reason()).contains("[transfer] instead of [pay]");
+        assertThat(flow.status().detail()).contains("[transfer] instead of [pay]");
         assertThat(paid).containsExactly("ann");
     }
 

@@ -112,7 +112,7 @@ class WorkflowSignalsTest {
         }
         flow.advanceHours(1);
         assertThat(flow.position()).isEqualTo("STUCK note");
-        assertThat(flow.status().reason()).contains("a bad note");
+        assertThat(flow.status().detail()).contains("a bad note");
 
         release.set(2);
         flow.kit.restart();

@@ -62,7 +62,7 @@ class WorkflowTest {
 
         WorkflowStatus end = transfer.ask(Transfer.status()).reply();
         assertThat(end.phase()).isEqualTo(Phase.UNDONE);
-        assertThat(end.reason()).isEqualTo("bob has closed");
+        assertThat(end.detail()).isEqualTo("bob has closed");
     }
 
     private final Purchase.World world = new Purchase.World();
@@ -124,7 +124,7 @@ class WorkflowTest {
         WorkflowStatus stuck = transfer.ask(Transfer.status()).reply();
         assertThat(stuck.phase()).isEqualTo(Phase.STUCK);
         assertThat(stuck.step()).isEqualTo("withdraw");
-        assertThat(stuck.reason()).isEqualTo("ann is locked");
+        assertThat(stuck.detail()).isEqualTo("ann is locked");
         transfer.advance(Duration.ofMillis(999));
         assertThat(transfer.sent()).hasSize(3);
         transfer.advance(Duration.ofMillis(1));
@@ -194,7 +194,7 @@ class WorkflowTest {
         assertThat(last(transfer)).hasToString("ASK Purse [ann] Deposit[cents=5]");
         last(transfer).reply(5L);
 
-        assertThat(transfer.ask(Transfer.undo("a mistake")).reply().reason()).isEqualTo("a mistake");
+        assertThat(transfer.ask(Transfer.undo("a mistake")).reply().detail()).isEqualTo("a mistake");
     }
 
     @Test
@@ -221,7 +221,7 @@ class WorkflowTest {
         purchase.advance(Duration.ofDays(1));
 
         assertThat(last(purchase)).hasToString("ASK Purse [ann] Deposit[cents=5]");
-        assertThat(purchase.ask(Purchase.status()).reply().reason())
+        assertThat(purchase.ask(Purchase.status()).reply().detail())
                 .isEqualTo("the step [approval] was not done in time");
         assertThat(purchase.ask(new Purchase.Approve("eve")).rejection()).isPresent();
     }
@@ -246,7 +246,7 @@ class WorkflowTest {
         world.last().completeExceptionally(new IllegalStateException("busy"));
         purchase.advance(Duration.ofSeconds(119));
         assertThat(world.calls).hasSize(1);
-        assertThat(purchase.ask(Purchase.status()).reply().reason()).isEqualTo("java.lang.IllegalStateException: busy");
+        assertThat(purchase.ask(Purchase.status()).reply().detail()).isEqualTo("java.lang.IllegalStateException: busy");
         purchase.advance(Duration.ofSeconds(1));
         assertThat(world.calls).hasSize(2);
         world.last().complete("receipt 1");
@@ -279,7 +279,7 @@ class WorkflowTest {
         world.last().completeExceptionally(new RequestRejected("sold out"));
 
         assertThat(last(purchase)).hasToString("ASK Purse [ann] Deposit[cents=5]");
-        assertThat(purchase.ask(Purchase.status()).reply().reason()).isEqualTo("sold out");
+        assertThat(purchase.ask(Purchase.status()).reply().detail()).isEqualTo("sold out");
     }
 
     @Test
@@ -311,7 +311,7 @@ class WorkflowTest {
         purchase.advance(Duration.ofSeconds(1));
 
         assertThat(where(purchase)).isEqualTo("UNDOING order");
-        assertThat(purchase.ask(Purchase.status()).reply().reason()).isEqualTo("not approved");
+        assertThat(purchase.ask(Purchase.status()).reply().detail()).isEqualTo("not approved");
     }
 
     @Test
@@ -321,7 +321,7 @@ class WorkflowTest {
         last(purchase).reply(0L);
         purchase.ask(new Purchase.Approve("eve"));
         purchase.advance(Duration.ofDays(14));
-        assertThat(purchase.ask(Purchase.status()).reply().reason()).contains("a bug");
+        assertThat(purchase.ask(Purchase.status()).reply().detail()).contains("a bug");
         assertThat(where(purchase)).isEqualTo("STUCK close");
 
         world.isBroken = false;
@@ -353,7 +353,7 @@ class WorkflowTest {
         last(purchase).reply(0L);
         WorkflowStatus stuck = purchase.ask(Purchase.status()).reply();
         assertThat(stuck.phase()).isEqualTo(Phase.STUCK);
-        assertThat(stuck.reason()).isEqualTo("this release has no step [pay]");
+        assertThat(stuck.detail()).isEqualTo("this release has no step [pay]");
         purchase.advance(Duration.ofDays(1));
 
         world.removed.clear();
@@ -451,7 +451,7 @@ class WorkflowTest {
     void no_message_is_stored_for_an_entity_that_stores_nothing() {
         EntityKit<Careless> careless = EntityKit.of(Careless::new, "c");
 
-        assertThat(careless.ask(Careless.start(new Careless.Plan())).reply().reason())
+        assertThat(careless.ask(Careless.start(new Careless.Plan())).reply().detail())
                 .contains("Forgetful stores nothing");
         assertThat(careless.sent()).isEmpty();
     }
@@ -462,7 +462,7 @@ class WorkflowTest {
                 transfer.ask(Transfer.start(new Transfer.Plan("", "bob", 5))).reply();
 
         assertThat(status.phase()).isEqualTo(Phase.STUCK);
-        assertThat(status.reason()).contains("an entity id must have at least one character");
+        assertThat(status.detail()).contains("an entity id must have at least one character");
     }
 
     /** A workflow whose first step is a call. */
@@ -534,7 +534,7 @@ class WorkflowTest {
         kit.advance(Duration.ofMinutes(1));
         WorkflowStatus status = kit.ask(Forgetting.status()).reply();
         assertThat(status.step()).isEqualTo(step);
-        assertThat(status.reason()).contains(reason);
+        assertThat(status.detail()).contains(reason);
         assertThat(calls).hasSizeLessThan(10);
 
         isMended.set(true);
@@ -553,7 +553,7 @@ class WorkflowTest {
         last(kit).reply(1L);
         WorkflowStatus status = kit.ask(Forgetting.status()).reply();
         assertThat(status.phase()).isEqualTo(Phase.STUCK);
-        assertThat(status.reason()).contains("keep(...) for [ask] must return the new plan");
+        assertThat(status.detail()).contains("keep(...) for [ask] must return the new plan");
 
         isMended.set(true);
         kit.restart();

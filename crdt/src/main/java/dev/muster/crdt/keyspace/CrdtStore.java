@@ -17,6 +17,7 @@ import dev.muster.crdt.causal.ShardHandOver;
 import dev.muster.crdt.causal.Write;
 import dev.muster.crdt.element.SetAliases;
 import dev.muster.membership.threads.ClockRange;
+import dev.muster.membership.wire.InvalidInputException;
 import dev.muster.membership.wire.Unicode;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -594,13 +595,13 @@ public final class CrdtStore implements Keyspace {
                     "key [" + Unicode.abbreviate(key, KEY_CHARACTERS_IN_ERROR) + "]", bytes.length, MAX_KEY_BYTES);
         }
         if (bytes.length == 0) {
-            throw new IllegalArgumentException("key must have at least 1 byte, had none");
+            throw new InvalidInputException("key must have at least 1 byte, had none");
         }
         if (key.indexOf(Key.DIVIDER) >= 0) {
-            throw new IllegalArgumentException("key must not contain U+0000");
+            throw new InvalidInputException("key must not contain U+0000");
         }
         if (!new String(bytes, StandardCharsets.UTF_8).equals(key)) {
-            throw new IllegalArgumentException("key must be text that UTF-8 can represent");
+            throw new InvalidInputException("key must be text that UTF-8 can represent");
         }
         return key;
     }

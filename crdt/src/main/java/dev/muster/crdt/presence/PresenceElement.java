@@ -6,6 +6,7 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.wire.Extensions;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
+import dev.muster.membership.wire.InvalidInputException;
 import dev.muster.membership.wire.MalformedFrameException;
 import dev.muster.membership.wire.Unicode;
 import java.util.Map;
@@ -58,7 +59,7 @@ record PresenceElement(Presence.Entry entry, long version) {
     byte[] encode() {
         int count = entry.metadata().size();
         if (count > MAX_METADATA_ENTRIES) {
-            throw new IllegalArgumentException(
+            throw new InvalidInputException(
                     "metadata must have at most " + MAX_METADATA_ENTRIES + " entries, had " + count);
         }
         Unicode.requireWellFormed("a presence key", entry.key());

@@ -154,7 +154,7 @@ public final class RequestJson {
         try {
             return (Request<?, ?>) (upcast == null ? value : upcast.apply(value));
         } catch (UnserializableMessage refused) {
-            throw JsonCodec.invalidValue(refused);
+            throw body.invalidValue(refused);
         }
     }
 

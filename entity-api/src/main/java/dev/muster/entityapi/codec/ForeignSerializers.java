@@ -2,6 +2,7 @@ package dev.muster.entityapi.codec;
 
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.muster.entityapi.spi.Redaction;
 import java.lang.reflect.Method;
 import java.util.Collections;
 import java.util.HashMap;
@@ -43,7 +44,7 @@ public final class ForeignSerializers {
             return;
         }
         Class<?> raw = type.getRawClass();
-        if (Converters.find(type) != null) {
+        if (Converters.find(type) != null || Redaction.isMaskedForAllMappers(raw)) {
             return;
         } else if (raw == String.class || raw.isEnum() || Component.isRecordLike(raw)) {
             Object serializer = findSerializer(raw);

@@ -10,6 +10,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.DecimalNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.muster.membership.wire.InvalidInputException;
 import dev.muster.sharding.UnserializableMessage;
 import java.io.IOException;
 import java.io.StringWriter;
@@ -88,7 +89,7 @@ record JsonNodeConverter(Class<?> nodeClass, Class<?> actualType) implements Con
         Object node = nodeClass == JsonNode.class ? parsed : readWithJackson3((String) supported, parsed);
         if (!actualType.isInstance(node)) {
             String reason = "the JSON does not fit the type " + actualType.getSimpleName();
-            throw new UnserializableMessage(reason, new IllegalArgumentException(reason));
+            throw new UnserializableMessage(reason, new InvalidInputException(reason));
         }
         return node;
     }

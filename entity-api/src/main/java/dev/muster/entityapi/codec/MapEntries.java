@@ -2,6 +2,7 @@ package dev.muster.entityapi.codec;
 
 import com.fasterxml.jackson.databind.JavaType;
 import dev.muster.entityapi.schema.ValueShape;
+import dev.muster.membership.wire.InvalidInputException;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.Wire;
 import java.util.ArrayList;
@@ -75,7 +76,7 @@ record MapEntries(JavaType mapType) implements Converter {
         }
         if (map.size() < entries.size()) {
             String reason = "two entries of a map have the same key";
-            throw new UnserializableMessage(reason, new IllegalArgumentException(reason));
+            throw new UnserializableMessage(reason, new InvalidInputException(reason));
         }
         return map;
     }

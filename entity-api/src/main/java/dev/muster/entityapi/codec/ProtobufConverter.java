@@ -6,6 +6,7 @@ import com.google.protobuf.GeneratedMessageLite;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
+import dev.muster.membership.wire.InvalidInputException;
 import dev.muster.sharding.UnserializableMessage;
 import java.io.IOException;
 import java.lang.reflect.Method;
@@ -54,7 +55,7 @@ record ProtobufConverter(Class<?> type, @Nullable Parser<?> parser) implements C
         if (!original.equals(decoded)) {
             String reason = "a " + type.getSimpleName()
                     + " differs after it is parsed. If it has an extension, declare a conversion to byte[] that parses with your ExtensionRegistry";
-            throw new UnserializableMessage(reason, new IllegalArgumentException(reason));
+            throw new UnserializableMessage(reason, new InvalidInputException(reason));
         }
         return true;
     }
@@ -103,7 +104,7 @@ record ProtobufConverter(Class<?> type, @Nullable Parser<?> parser) implements C
             return Objects.requireNonNull(parser).parseFrom((byte[]) supported);
         } catch (InvalidProtocolBufferException malformed) {
             String reason = "the bytes are not a Protobuf message of the type " + type.getSimpleName();
-            throw new UnserializableMessage(reason, new IllegalArgumentException(reason, malformed));
+            throw new UnserializableMessage(reason, new InvalidInputException(reason, malformed));
         }
     }
 }

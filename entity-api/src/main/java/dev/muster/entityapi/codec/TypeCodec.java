@@ -357,12 +357,14 @@ public final class TypeCodec {
 
     /** Returns the classes of the records, beans and Kotlin classes that a value can contain, at any depth. */
     public Set<Class<?>> findRecordClasses() {
+        return findClasses().stream().filter(Component::isRecordLike).collect(Collectors.toSet());
+    }
+
+    /** Returns the declared classes of a value and of its parts, except for enums. */
+    public Set<Class<?>> findClasses() {
         Set<JavaType> parts = new HashSet<>();
         SchemaDescriber.contains(type, part -> false, parts);
-        return parts.stream()
-                .<Class<?>>map(JavaType::getRawClass)
-                .filter(Component::isRecordLike)
-                .collect(Collectors.toSet());
+        return parts.stream().<Class<?>>map(JavaType::getRawClass).collect(Collectors.toSet());
     }
 
     /** Returns whether equal values can differ in their {@link CanonicalEncoding}. */

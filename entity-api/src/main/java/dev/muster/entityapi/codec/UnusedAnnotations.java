@@ -9,6 +9,7 @@ import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
+import dev.muster.entityapi.spi.Redaction;
 import dev.muster.sharding.Conversion;
 import java.lang.annotation.Annotation;
 import java.lang.reflect.AnnotatedElement;
@@ -99,6 +100,9 @@ final class UnusedAnnotations {
     }
 
     static Set<String> find(Class<?> type, JsonDirection direction) {
+        if (Redaction.isMaskedForAllMappers(type)) {
+            return Set.of();
+        }
         UnusedAnnotations search = new UnusedAnnotations(type, direction);
         ObjectMapper mapper =
                 Mappers.declarationsFor(type).find(type) instanceof Conversion.Bean bean ? bean.mapper() : null;

@@ -9,7 +9,9 @@ import dev.muster.entityapi.codec.JsonEncoder;
 import dev.muster.entityapi.codec.KotlinInitBlocks;
 import dev.muster.entityapi.codec.TypeCodec;
 import dev.muster.entityapi.schema.ValueShape;
+import dev.muster.membership.wire.InvalidInputException;
 import dev.muster.membership.wire.Unicode;
+import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnserializableMessage;
 import java.util.Map;
 import java.util.Objects;
@@ -135,8 +137,8 @@ public final class JsonCodec {
         }
     }
 
-    /** Only the message of an {@link IllegalArgumentException} is meant for the caller; others may reveal internals. */
-    public static InvalidJsonException invalidValue(Throwable thrown) {
+    /** Describes what the application's code has thrown for a value, without revealing internals. */
+    public InvalidJsonException invalidValue(Throwable thrown) {
         Throwable cause =
                 thrown instanceof UnserializableMessage && thrown.getCause() != null ? thrown.getCause() : thrown;
         JsonPath path = JsonPath.ROOT;
@@ -146,9 +148,36 @@ public final class JsonCodec {
             }
             cause = mapping.getCause();
         }
-        String reason = cause instanceof IllegalArgumentException ? cause.getMessage() : null;
+        String reason = cause == null ? null : findReasonForCaller(cause);
         return reason == null
                 ? new InvalidJsonException(path, "is not valid", thrown)
                 : new InvalidJsonException(path, "is not valid: " + Unicode.abbreviate(reason, MAX_REASON_CHARS));
+    }
+
+    /**
+     * Returns the reason of a rejection, or of a check in Muster or in the value's own classes. A library that they call, such as
+     * {@code URI.create}, may quote a secret in its message, and so may an exception that wraps another.
+     */
+    private @Nullable String findReasonForCaller(Throwable failure) {
+        if (failure instanceof RequestRejected rejected) {
+            return rejected.safeMessage();
+        } else if (failure instanceof InvalidInputException) {
+            return failure.getMessage();
+        }
+        StackTraceElement[] frames = failure instanceof IllegalArgumentException && failure.getCause() == null
+                ? failure.getStackTrace()
+                : new StackTraceElement[0];
+        return frames.length > 0 && isOwnClass(frames[0].getClassName()) ? failure.getMessage() : null;
+    }
+
+    private boolean isOwnClass(String className) {
+        return !className.startsWith("java.")
+                && codec.findClasses().stream()
+                        .anyMatch(part -> outermostOf(part.getName()).equals(outermostOf(className)));
+    }
+
+    private static String outermostOf(String className) {
+        int nested = className.indexOf('$');
+        return nested < 0 ? className : className.substring(0, nested);
     }
 }

@@ -1,5 +1,6 @@
 package dev.muster.entityapi.spi;
 
+import dev.muster.sharding.WorkflowDetails;
 import dev.muster.sharding.WorkflowStatus;
 import java.util.regex.Pattern;
 
@@ -23,14 +24,23 @@ public final class Redaction {
 
     /** Returns a value of the same class that has only what outside callers may see. It does not look at nested values. */
     public static Object redact(Object value) {
-        if (!(value instanceof WorkflowStatus status)) {
-            return value;
+        if (value instanceof WorkflowStatus status) {
+            return new WorkflowStatus(status.phase(), status.step(), status.since(), status.reason());
+        } else if (value instanceof WorkflowDetails.Event event
+                && EXCEPTION_CLASS.matcher(event.text()).find()) {
+            return new WorkflowDetails.Event(event.at(), event.step(), "failed", event.times());
         }
-        String reason = "";
-        if (status.phase() == WorkflowStatus.Phase.UNDONE) {
-            reason = isInternal(status.reason()) ? UNDONE : status.reason();
-        }
-        return new WorkflowStatus(status.phase(), status.step(), status.since(), reason);
+        return value;
+    }
+
+    /** Returns whether a class has annotations of Jackson that only make other mappers hide what {@link #redact} does. */
+    public static boolean isMaskedForAllMappers(Class<?> type) {
+        return type == WorkflowStatus.class;
+    }
+
+    /** Returns what outside callers may see of the detail of an undone workflow. */
+    public static String toVisibleReason(String detail) {
+        return isInternal(detail) ? UNDONE : detail;
     }
 
     public static String markInternal(String reason) {

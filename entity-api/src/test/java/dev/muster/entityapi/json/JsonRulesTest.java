@@ -9,8 +9,10 @@ import dev.muster.entityapi.json.Everything.Box;
 import dev.muster.entityapi.json.Everything.Shape;
 import dev.muster.entityapi.json.Everything.Tree;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.RequestRejected;
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.net.URI;
 import java.time.Duration;
 import java.time.LocalDate;
 import java.time.OffsetDateTime;
@@ -60,6 +62,11 @@ class JsonRulesTest {
                 case 1 -> throw new IllegalArgumentException("mood must not be 1");
                 case 2 -> throw new IllegalStateException("secret");
                 case 3 -> throw new StackOverflowError("secret");
+                case 4 ->
+                    mood = URI.create("https://example.com/?key=secret&item=a b")
+                            .getPort();
+                case 5 -> throw new IllegalArgumentException(new IllegalStateException("secret"));
+                case 6 -> throw new RequestRejected("not today");
                 default -> {}
             }
         }
@@ -172,11 +179,17 @@ class JsonRulesTest {
     @Test
     void shows_the_reason_of_a_constructor_that_refuses_its_argument() {
         assertRefused("{'fussy':[{'mood':0},{'mood':1}]}", "fussy[1] is not valid: mood must not be 1");
+        assertRefused("{'fussy':[{'mood':6}]}", "fussy[0] is not valid: not today");
     }
 
     @Test
     void hides_anything_else_that_the_application_throws() {
-        for (String json : List.of("{'fussy':[{'mood':2}]}", "{'fussy':[{'mood':3}]}", "{'sorted':[{'mood':0}]}")) {
+        for (String json : List.of(
+                "{'fussy':[{'mood':2}]}",
+                "{'fussy':[{'mood':3}]}",
+                "{'fussy':[{'mood':4}]}",
+                "{'fussy':[{'mood':5}]}",
+                "{'sorted':[{'mood':0}]}")) {
             assertThatExceptionOfType(InvalidJsonException.class)
                     .isThrownBy(() -> read(json))
                     .withMessageEndingWith(" is not valid")

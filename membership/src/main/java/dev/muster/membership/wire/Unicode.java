@@ -25,7 +25,7 @@ public final class Unicode {
     public static String requireWellFormed(String description, String text) {
         int index = indexOfUnpairedSurrogate(text, 0);
         if (index >= 0) {
-            throw new IllegalArgumentException(
+            throw new InvalidInputException(
                     description + " must be Unicode, has half a surrogate pair at index " + index);
         }
         return text;

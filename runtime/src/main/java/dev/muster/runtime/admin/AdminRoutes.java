@@ -96,6 +96,8 @@ public final class AdminRoutes {
                         .with("Cache-Control", "no-store");
             } catch (AdminRequestException rejection) {
                 return WebResponse.problem(rejection.status(), String.valueOf(rejection.getMessage()));
+            } catch (IllegalArgumentException invalid) { // The endpoints check their parameters with it.
+                return WebResponse.problem(400, String.valueOf(invalid.getMessage()));
             }
         };
     }

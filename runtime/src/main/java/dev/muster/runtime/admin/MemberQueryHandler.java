@@ -184,7 +184,7 @@ final class MemberQueryHandler {
                                 id,
                                 status.step(),
                                 status.since().toString(),
-                                AdminJson.abbreviateReason(status.reason()))));
+                                AdminJson.abbreviateReason(status.detail()))));
             }
         }
         return rows;

@@ -254,7 +254,7 @@ final class WorkflowEndpoints {
         }
         if (!found.get().isReadable()) {
             return toResult(
-                    type, id, Outcome.REFUSED, stored.get(), stored.get().reason());
+                    type, id, Outcome.REFUSED, stored.get(), stored.get().detail());
         }
         Optional<String> excluded = found.map(exclusion::findReason);
         if (excluded.isPresent()) {
@@ -284,10 +284,10 @@ final class WorkflowEndpoints {
     private ChangeResult toUndoResult(EntityType<?> type, String id, WorkflowStatus reply) {
         if (!reply.isOver()
                 && stored(type).find(id).filter(StoredWorkflow::isAdvancing).isPresent()) {
-            return toResult(type, id, Outcome.WAITING, reply, "the current step must end first: " + reply.reason());
+            return toResult(type, id, Outcome.WAITING, reply, "the current step must end first: " + reply.detail());
         }
         return reply.phase() == WorkflowStatus.Phase.STUCK
-                ? toResult(type, id, Outcome.WAITING, reply, "the compensation is stuck: " + reply.reason())
+                ? toResult(type, id, Outcome.WAITING, reply, "the compensation is stuck: " + reply.detail())
                 : toResult(type, id, Outcome.APPLIED, reply, "");
     }
 
@@ -344,7 +344,7 @@ final class WorkflowEndpoints {
                 AdminViews.lowerCaseName(status.phase()),
                 status.step(),
                 status.since().toString(),
-                status.reason());
+                status.detail());
     }
 
     private static DetailsView toView(WorkflowDetails details) {
@@ -368,7 +368,7 @@ final class WorkflowEndpoints {
                 status.step(),
                 AdminViews.lowerCaseName(status.phase()),
                 status.since().toString(),
-                status.reason(),
+                status.detail(),
                 branch.childType(),
                 branch.childId());
     }

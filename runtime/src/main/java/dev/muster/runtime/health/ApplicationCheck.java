@@ -1,6 +1,5 @@
 package dev.muster.runtime.health;
 
-import dev.muster.membership.log.ThrowableText;
 import dev.muster.membership.marker.GuardedBy;
 import java.time.Duration;
 import java.util.Objects;
@@ -70,12 +69,12 @@ final class ApplicationCheck implements Supplier<Optional<String>> {
         return lastFault;
     }
 
-    /** A failure also reaches the executor, which logs it. */
+    /** A failure reaches the executor, which logs it. The result omits its text, because {@code /ready} needs no token. */
     private void call() {
         try {
             finish(Objects.requireNonNull(check.get(), "a readiness check must return an Optional, returned null"));
         } catch (Throwable thrown) {
-            finish(Optional.of(ThrowableText.describe(thrown)));
+            finish(Optional.of("the check has thrown an exception; see the node's log"));
             throw thrown;
         }
     }

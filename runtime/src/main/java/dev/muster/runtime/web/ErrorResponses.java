@@ -2,10 +2,13 @@ package dev.muster.runtime.web;
 
 import dev.muster.crdt.NotCaughtUp;
 import dev.muster.crdt.RightsNotReceived;
+import dev.muster.crdt.TooLarge;
 import dev.muster.entities.foundation.request.UnkeyedAsk;
 import dev.muster.entityapi.json.FailureProblem;
+import dev.muster.membership.log.LogQuota;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.threads.ApplicationFailures;
+import dev.muster.membership.wire.InvalidInputException;
 import dev.muster.membership.wire.Unicode;
 import dev.muster.runtime.InvalidPageToken;
 import dev.muster.runtime.ViewUnavailable;
@@ -28,6 +31,7 @@ record ErrorResponses(
     static final ErrorResponses WITHOUT_NODE = new ErrorResponses(Map.of(), () -> false, failure -> false);
 
     private static final Logger LOG = OneLineLogger.of(HttpCall.class);
+    private static final LogQuota ILLEGAL_ARGUMENT_LINES = new LogQuota();
     private static final int MAX_DETAIL_CHARS = 1000;
 
     /**
@@ -40,13 +44,25 @@ record ErrorResponses(
         boolean isKeyed = ((RequestHeaders) request.headers()).isProtectedByKey();
         if (thrown instanceof HttpProblem problem) {
             return WebResponse.problem(problem.status(), String.valueOf(problem.getMessage()));
+        } else if (thrown instanceof InvalidInputException
+                || FailureProblem.unwrap(thrown) instanceof InvalidPageToken) {
+            return WebResponse.problem(
+                    400, String.valueOf(FailureProblem.unwrap(thrown).getMessage()));
+        } else if (thrown instanceof TooLarge tooLarge) {
+            return WebResponse.problem(400, "a key or value must have at most " + tooLarge.most() + " bytes");
         } else if (thrown instanceof IllegalArgumentException) {
-            return WebResponse.problem(400, String.valueOf(thrown.getMessage()));
+            // Any library may have written the message, and may quote a secret in it.
+            if (ILLEGAL_ARGUMENT_LINES.tryAcquire(System.currentTimeMillis())) {
+                LOG.warn(
+                        "The handler for [{}] [{}] has refused an argument; throw HttpProblem to give the client a reason",
+                        request.method(),
+                        request.path(),
+                        thrown);
+            }
+            return WebResponse.problem(400, "the request has an invalid value; see the node's log for the cause");
         } else if (thrown instanceof InterruptedException) {
             Thread.currentThread().interrupt();
             return WebResponse.problem(503, "the node is closing");
-        } else if (FailureProblem.unwrap(thrown) instanceof InvalidPageToken invalid) {
-            return WebResponse.problem(400, String.valueOf(invalid.getMessage()));
         } else if (FailureProblem.unwrap(thrown) instanceof ViewUnavailable) {
             return WebResponse.problem(503, "the list is temporarily unavailable")
                     .with("Retry-After", "1");

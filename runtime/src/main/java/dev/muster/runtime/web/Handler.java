@@ -9,8 +9,9 @@ public interface Handler {
     /**
      * Handles a request and returns the response.
      *
-     * @throws IllegalArgumentException if the request is invalid; the client gets status 400 with the exception's
-     *     message
+     * @throws HttpProblem to refuse the request; the client gets its status and its explanation
+     * @throws IllegalArgumentException if the request is invalid; the client gets status 400, and the message is logged.
+     *     It is sent only if Muster has written it for callers, as {@link Json#parse} does
      * @throws dev.muster.sharding.Overloaded if an ask was refused; the client gets status 503 with {@code Retry-After}
      * @throws dev.muster.sharding.RequestRejected if it has a code; the client gets that code and its status
      * @throws Exception on any other failure, which is logged; the client gets status 500 without the details. The same

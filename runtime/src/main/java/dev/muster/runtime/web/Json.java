@@ -9,6 +9,7 @@ import dev.muster.entityapi.codec.TypeCodec;
 import dev.muster.entityapi.json.InvalidJsonException;
 import dev.muster.entityapi.json.JsonCodec;
 import dev.muster.membership.marker.Internal;
+import dev.muster.membership.wire.InvalidInputException;
 import dev.muster.sharding.bridge.ValueCodec;
 import java.io.IOException;
 import java.io.StringWriter;
@@ -68,7 +69,7 @@ public final class Json {
         try {
             return (T) codec.readStrictly(text.getBytes(StandardCharsets.UTF_8));
         } catch (InvalidJsonException invalid) {
-            throw new IllegalArgumentException(invalid.getMessage(), invalid);
+            throw new InvalidInputException(String.valueOf(invalid.getMessage()), invalid);
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.muster.runtime.web;
 
+import dev.muster.membership.wire.InvalidInputException;
 import dev.muster.runtime.http.Utf8;
 import java.nio.charset.StandardCharsets;
 import java.util.Collections;
@@ -115,7 +116,7 @@ public record WebResponse(int status, String contentType, byte[] body, Map<Strin
     /** Some servers write only the low byte of each character, so U+010D U+010A would become a line break. */
     private static String encodeHeaderValue(String name, String value) {
         if (value.chars().anyMatch(next -> (next < ' ' && next != '\t') || next == 0x7F)) {
-            throw new IllegalArgumentException("the header " + name + " must not contain control characters");
+            throw new InvalidInputException("the header " + name + " must not contain control characters");
         }
         boolean isUrl = name.equalsIgnoreCase("Location") || name.equalsIgnoreCase("Content-Location");
         return !isUrl && value.chars().allMatch(next -> next <= 0xFF)

@@ -269,7 +269,7 @@ class ApiCallsTest {
 
         await().atMost(PATIENCE).until(() -> events.stream().anyMatch(event -> event.contains("STUCK")));
         WorkflowStatus status = shop.node.entity(Purchase.class, "broken").await(Purchase.status());
-        assertThat(status.reason()).contains("secret");
+        assertThat(status.detail()).contains("secret");
         assertThat(List.of(
                         events.toString(),
                         bodyOf(post(api, "Purchase/broken/GetStatus", "")).toString(),

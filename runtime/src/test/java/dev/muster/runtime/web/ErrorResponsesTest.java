@@ -4,6 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import dev.muster.crdt.SessionToken;
+import dev.muster.crdt.TooLarge;
+import dev.muster.entities.foundation.request.EntityName;
 import dev.muster.entities.foundation.subscription.SubscriptionFailures;
 import dev.muster.runtime.ApplicationKit;
 import dev.muster.runtime.Node;
@@ -16,6 +19,7 @@ import dev.muster.sharding.Request;
 import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.Waiting;
+import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -116,5 +120,35 @@ class ErrorResponsesTest {
 
     private static AskTimeout timeout() {
         return new AskTimeout(new AskTimeout.Circumstances("secret", "Add", Duration.ZERO, "1", null, ""));
+    }
+
+    @Test
+    void the_message_of_an_illegal_argument_is_not_sent() {
+        List<Throwable> failures = List.of(
+                catchThrowable(() -> URI.create("https://prices.example/?key=secret&item=green tea")),
+                catchThrowable(() -> Integer.parseInt("secret")),
+                new TooLarge("key [secret]", 2000, 1024));
+
+        assertThat(failures)
+                .extracting(thrown -> ErrorResponses.WITHOUT_NODE.of(thrown, REQUEST, false))
+                .allSatisfy(response -> {
+                    assertThat(response.status()).isEqualTo(400);
+                    assertThat(new String(response.body(), UTF_8)).doesNotContain("secret");
+                });
+    }
+
+    @Test
+    void a_value_that_muster_refuses_gets_its_cause() {
+        Map<String, Throwable> failuresByCause = Map.of(
+                "the body must be", catchThrowable(() -> Json.parse("true", long.class)),
+                "an entity id must have at most", catchThrowable(() -> EntityName.requireValidId("x".repeat(2000))),
+                "a valid session token", catchThrowable(() -> SessionToken.parse("?")),
+                "at most 1024 bytes", new TooLarge("a key", 2000, 1024));
+
+        failuresByCause.forEach((cause, thrown) -> {
+            WebResponse response = ErrorResponses.WITHOUT_NODE.of(thrown, REQUEST, false);
+            assertThat(response.status()).isEqualTo(400);
+            assertThat(new String(response.body(), UTF_8)).contains(cause);
+        });
     }
 }

@@ -15,6 +15,7 @@ import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.SocketException;
+import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -64,8 +65,12 @@ class WebServerTest {
                 .get("/items/{id}", request -> WebResponse.text(request.parameter("id")))
                 .post("/echo", request -> WebResponse.text(request.body()))
                 .get("/picky", request -> {
-                    throw new IllegalArgumentException("count must be positive, was -1");
+                    throw new HttpProblem(400, "count must be positive, was -1");
                 })
+                .get(
+                        "/price",
+                        request -> WebResponse.text(URI.create("https://prices.example/secret detail")
+                                .getHost()))
                 .get("/slow", request -> {
                     arrived.release();
                     slow.await();
@@ -124,6 +129,7 @@ class WebServerTest {
         "/nothing, 404, nothing is served at /nothing",
         "/echo, 405, supports only POST",
         "/picky, 400, 'count must be positive, was -1'",
+        "/price, 400, log for the cause",
         "/broken, 500, log for the cause",
         "/error, 500, log for the cause",
         "/quick-error, 500, log for the cause",

@@ -107,7 +107,7 @@ class FoodOrderTest {
         try (ApplicationKit app = ApplicationKit.of(shop(payments), 1)) {
             app.entity(FoodOrder.class, "17").await(FoodOrder.start(BY_CARD));
 
-            assertThat(resultOf(app).status().reason()).contains("prepare/charge", "connection refused");
+            assertThat(resultOf(app).status().detail()).contains("prepare/charge", "connection refused");
             assertThat(app.ids(Courier.class)).containsExactly("ann");
             assertThat(payments.refunded).isEmpty();
         }

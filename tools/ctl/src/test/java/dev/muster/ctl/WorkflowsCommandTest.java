@@ -223,7 +223,7 @@ class WorkflowsCommandTest {
         await().atMost(Shop.PATIENCE)
                 .until(() -> node.entity(Mail.class, "refused")
                         .await(Mail.status())
-                        .reason()
+                        .detail()
                         .contains("pause"));
         node.entity(Mail.class, "waiting").await(Mail.start(plan));
         await().atMost(Shop.PATIENCE)

@@ -162,7 +162,7 @@ final class TransitionWriter<P> {
                 || context.endWaiters().isAwaited()
                 || context.resultWaiters().isAwaited()
                 || context.runWaiters().isAwaited();
-        String reason = context.statusOf(after).reason();
+        String reason = context.statusOf(after).detail();
         context.runAfterCommit(() ->
                 context.environment().undoneWorkflows().report(context.name(), reason, isAwaited, context.nowMillis()));
     }

@@ -27,7 +27,7 @@ enum WorkflowMarker {
     /** Appends a status to a reason. */
     static String withStatus(String reason, WorkflowStatus status) {
         return reason + STATUS.text + status.phase() + ", step=" + status.step() + ", since=" + status.since()
-                + ", reason=" + status.reason() + "]";
+                + ", reason=" + status.detail() + "]";
     }
 
     static boolean occursIn(String reason) {

@@ -356,7 +356,7 @@ public final class WorkflowRepairs<P> implements WorkflowRuntime.Repairs {
         }
         String wait = WorkflowStatuses.describeWait(new Transition<>(context, state));
         return new WorkflowStatus(
-                status.phase(), status.step(), status.since(), status.reason() + "; the undo is waiting for " + wait);
+                status.phase(), status.step(), status.since(), status.detail() + "; the undo is waiting for " + wait);
     }
 
     /**

@@ -45,14 +45,14 @@ public final class WorkflowStatuses {
                     Phase.RUNNING,
                     status.step(),
                     status.since(),
-                    status.reason().isEmpty() ? failure.reason() : status.reason());
+                    status.detail().isEmpty() ? failure.reason() : status.detail());
         }
         if (status.phase() == Phase.RUNNING && state.activities().allMatch(SagaProgress::waitsForLimit)) {
-            return new WorkflowStatus(Phase.WAITING, status.step(), status.since(), status.reason());
+            return new WorkflowStatus(Phase.WAITING, status.step(), status.since(), status.detail());
         }
-        if (status.phase() == Phase.UNDONE && !isWrittenForCaller(status.reason(), state)) {
+        if (status.phase() == Phase.UNDONE && !isWrittenForCaller(status.detail(), state)) {
             return new WorkflowStatus(
-                    Phase.UNDONE, status.step(), status.since(), Redaction.markInternal(status.reason()));
+                    Phase.UNDONE, status.step(), status.since(), Redaction.markInternal(status.detail()));
         }
         return status;
     }

@@ -1,5 +1,6 @@
 package dev.muster.entities.foundation.request;
 
+import dev.muster.membership.wire.InvalidInputException;
 import dev.muster.membership.wire.Unicode;
 import java.nio.charset.StandardCharsets;
 
@@ -27,7 +28,7 @@ public record EntityName(String type, String id) implements Comparable<EntityNam
     @SuppressWarnings("ConstantValue") // callers may not have a null checker
     public static String requireValidId(String id) {
         if (id == null || id.isEmpty()) {
-            throw new IllegalArgumentException(
+            throw new InvalidInputException(
                     "an entity id must have at least one character, was " + (id == null ? "null" : "empty"));
         }
         if (id.length() > MAX_ID_BYTES) {
@@ -45,7 +46,7 @@ public record EntityName(String type, String id) implements Comparable<EntityNam
     }
 
     private static IllegalArgumentException idTooLongException(int bytes) {
-        return new IllegalArgumentException(
+        return new InvalidInputException(
                 "an entity id must have at most " + MAX_ID_BYTES + " bytes, had " + bytes + " or more");
     }
 }

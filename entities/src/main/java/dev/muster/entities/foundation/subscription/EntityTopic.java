@@ -6,6 +6,7 @@ import dev.muster.entityapi.codec.EncodedValue;
 import dev.muster.entityapi.codec.ReleaseMismatchException;
 import dev.muster.entityapi.codec.TypeCodec;
 import dev.muster.entityapi.codec.WireCodec;
+import dev.muster.membership.wire.InvalidInputException;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Feed;
 import dev.muster.sharding.FeedPosition;
@@ -56,7 +57,7 @@ public final class EntityTopic<T> implements Topic<T> {
         try {
             EntityName.requireValidId(name);
         } catch (IllegalArgumentException invalid) {
-            throw new IllegalArgumentException(
+            throw new InvalidInputException(
                     "the name of a topic must be valid as an entity id: " + invalid.getMessage(), invalid);
         }
         EntityRef<TopicEntity> entity;

@@ -180,9 +180,9 @@ public final class GeneratedLimits implements GeneratedScenario {
         WorkflowStatus status =
                 app.await(app.entity(Purchase.class, id).ask(Workflow.<Purchase, Purchase.Plan>status()));
         Purchase.Plan plan = (Purchase.Plan) stateOf(id).plan();
-        boolean isLate = status.reason().contains("not done in time") && deadline.toDays() == 0;
+        boolean isLate = status.detail().contains("not done in time") && deadline.toDays() == 0;
         countIf(isLate, LimitPath.DEADLINE_MISSED);
-        countIf(status.reason().equals("planned refusal"), LimitPath.COMPENSATION_CALLED);
+        countIf(status.detail().equals("planned refusal"), LimitPath.COMPENSATION_CALLED);
         if (plan != null && !status.isOver()) {
             throw new AssertionError("Every workflow must finish: " + id + " " + status);
         } else if (status.phase() == WorkflowStatus.Phase.UNDONE
