@@ -135,9 +135,13 @@ public final class CanonicalEncoding {
             return normalizeElements(MapEntries.listOf(map), true, encoded);
         } else if (value instanceof Map<?, ?> map) {
             SortedMap<String, JsonNode> entries = new TreeMap<>();
-            Iterator<?> values = map.values().iterator();
-            encoded.properties()
-                    .forEach(entry -> entries.put(entry.getKey(), normalize(values.next(), entry.getValue())));
+            Iterator<? extends Map.Entry<?, ?>> originals = map.entrySet().iterator();
+            encoded.properties().forEach(entry -> {
+                Map.Entry<?, ?> original = originals.next();
+                entries.put(
+                        normalizeKey(original.getKey(), entry.getKey()),
+                        normalize(original.getValue(), entry.getValue()));
+            });
             return WireCodec.MAPPER.createObjectNode().setAll(entries);
         } else if (value instanceof Object[] array) {
             return normalizeElements(Arrays.asList(array), false, encoded);
@@ -208,5 +212,14 @@ public final class CanonicalEncoding {
                     && (isNull || Objects.equals(value, KotlinClass.defaultValueOf(component.type())));
         }
         return RecordLikeClass.of(type).isDefault(record, index);
+    }
+
+    private static String normalizeKey(Object key, String encoded) {
+        Converter converter = Converters.findForValue(key);
+        if (converter == null) {
+            return encoded;
+        }
+        Object supported = converter.toCanonical(key);
+        return LocalSqlValues.isUsedBy(converter) ? (String) supported : normalizeKey(supported, encoded);
     }
 }

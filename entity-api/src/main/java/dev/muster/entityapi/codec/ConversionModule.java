@@ -30,6 +30,7 @@ import com.fasterxml.jackson.dataformat.cbor.CBORGenerator;
 import dev.muster.entityapi.codec.CollectionNotes.Scope;
 import dev.muster.sharding.UnserializableMessage;
 import java.io.IOException;
+import java.util.Date;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -183,6 +184,10 @@ final class ConversionModule extends SimpleModule {
 
         @Override
         public void serialize(Object original, JsonGenerator out, SerializerProvider provider) throws IOException {
+            if (LocalSqlValues.isUsedBy(converter)) {
+                out.writeString(LocalSqlValues.format((Date) original));
+                return;
+            }
             Object value = convert(converter, original, out);
             if (converter instanceof DeclaredConverter<?, ?> && provider.getAttribute(Scope.class) == Scope.STATE) {
                 // The original may modify a collection of which the converted value has an unmodifiable copy.
@@ -226,7 +231,11 @@ final class ConversionModule extends SimpleModule {
                     && in.nextToken() == JsonToken.END_OBJECT) {
                 return converter.fromSupported(List.of());
             }
-            return convertBack(converter, context.readValue(in, supportedType), type, context);
+            Object value = convertBack(converter, context.readValue(in, supportedType), type, context);
+            if (LocalSqlValues.isUsedBy(converter)) {
+                LocalSqlValues.moveToOwnZone((Date) value, in.getText());
+            }
+            return value;
         }
     }
 
@@ -239,7 +248,9 @@ final class ConversionModule extends SimpleModule {
 
         @Override
         public void serialize(Object original, JsonGenerator out, SerializerProvider provider) throws IOException {
-            Object key = convert(converter, original, out);
+            Object key = LocalSqlValues.isUsedBy(converter)
+                    ? LocalSqlValues.format((Date) original)
+                    : convert(converter, original, out);
             provider.findKeySerializer(key.getClass(), null).serialize(key, out, provider);
         }
     }
@@ -258,7 +269,11 @@ final class ConversionModule extends SimpleModule {
         @Override
         public Object deserializeKey(String key, DeserializationContext context) throws IOException {
             Object supported = context.findKeyDeserializer(supportedType, null).deserializeKey(key, context);
-            return convertBack(converter, supported, type, context);
+            Object value = convertBack(converter, supported, type, context);
+            if (LocalSqlValues.isUsedBy(converter)) {
+                LocalSqlValues.moveToOwnZone((Date) value, key);
+            }
+            return value;
         }
     }
 

@@ -9,7 +9,8 @@ import java.util.Date;
 
 /**
  * Encodes a {@link Date}, or one of its subclasses in {@code java.sql}, as an {@link Instant}. A value is decoded as its
- * declared class, or as a {@link Timestamp} if a {@code Date} could not hold its nanoseconds.
+ * declared class, or as a {@link Timestamp} if a {@code Date} could not hold its nanoseconds. {@link LocalSqlValues}
+ * adds an offset to the text of the two classes that mean a local value.
  */
 @SuppressWarnings("JavaUtilDate") // Existing classes use it.
 record DateConverter(Class<?> type) implements Converter {
@@ -25,6 +26,12 @@ record DateConverter(Class<?> type) implements Converter {
     @Override
     public Object toSupported(Object value) {
         return value instanceof Timestamp exact ? exact.toInstant() : Instant.ofEpochMilli(((Date) value).getTime());
+    }
+
+    /** Omits the offset of a local value, because the bytes that identify a value must never change. */
+    @Override
+    public Object toCanonical(Object value) {
+        return toSupported(value).toString();
     }
 
     @Override

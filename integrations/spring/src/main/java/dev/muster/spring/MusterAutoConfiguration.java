@@ -10,6 +10,7 @@ import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.View;
 import dev.muster.runtime.ViewQuery;
+import dev.muster.runtime.startup.StartupPlan;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.cluster.release.ApplicationStart;
 import dev.muster.spring.settings.NodeProperties;
@@ -117,6 +118,7 @@ public final class MusterAutoConfiguration {
             ConfigurableListableBeanFactory beanFactory, Environment environment, List<NodeCustomizer> customizers) {
         Node.Builder node = Node.named(environment.getProperty("spring.application.name", ""))
                 .settings(WITHOUT_SHUTDOWN_HOOKS)
+                .settings(Map.of(StartupPlan.SPRING_READS_PROPERTIES_KEY, true))
                 .settings(NodeProperties.of(environment));
         if (environment.getProperty(TOPICS_ENABLED, Boolean.class, false)) {
             node.topics();

@@ -31,8 +31,8 @@ final class PostgresqlDefaults {
         boolean needsUser;
         boolean needsPassword;
         try {
-            Config configured =
-                    ConfigFactory.parseMap(declarations.settings()).withFallback(StartupPlan.loadApplicationConfig());
+            Config configured = ConfigFactory.parseMap(declarations.settings())
+                    .withFallback(StartupPlan.loadApplicationConfig(declarations.settings()));
             Config settings = configured
                     .withFallback(ConfigFactory.defaultReference())
                     .resolve(ConfigResolveOptions.defaults().setAllowUnresolved(true));

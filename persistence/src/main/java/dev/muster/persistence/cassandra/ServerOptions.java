@@ -3,8 +3,9 @@ package dev.muster.persistence.cassandra;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
-import com.typesafe.config.ConfigParseOptions;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.settings.SettingsFiles;
+import dev.muster.membership.settings.SettingsFiles.PropertiesUse;
 import java.io.File;
 import java.util.HashMap;
 import java.util.List;
@@ -64,15 +65,12 @@ public final class ServerOptions {
      * file, as on a node.
      */
     Config config(Map<String, String> environment) {
-        Config fileConfig = file.isEmpty()
-                ? ConfigFactory.empty()
-                : ConfigFactory.parseFile(
-                        new File(file), ConfigParseOptions.defaults().setAllowMissing(false));
+        Config fileConfig = file.isEmpty() ? ConfigFactory.empty() : SettingsFiles.parse(new File(file));
         Map<String, Object> defaults =
                 Map.of(DriverSettings.CONTACT_POINTS, List.of("127.0.0.1:9042"), DATACENTER, "datacenter1");
         Config files = fileConfig
                 .withFallback(ConfigFactory.parseMap(defaults))
-                .withFallback(ConfigFactory.load())
+                .withFallback(ConfigFactory.load(SettingsFiles.loadApplication(PropertiesUse.UNCONDITIONAL)))
                 .resolve();
         DriverVariables variables = DriverVariables.read(environment, files);
         if (!variables.unknownNames().isEmpty()) {

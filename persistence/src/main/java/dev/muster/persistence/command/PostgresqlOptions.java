@@ -3,8 +3,9 @@ package dev.muster.persistence.command;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
-import com.typesafe.config.ConfigParseOptions;
 import com.typesafe.config.ConfigResolveOptions;
+import dev.muster.membership.settings.SettingsFiles;
+import dev.muster.membership.settings.SettingsFiles.PropertiesUse;
 import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
 import java.io.File;
 import java.util.HashMap;
@@ -97,15 +98,12 @@ public final class PostgresqlOptions {
         values.putAll(overrides);
         values.put("create-schema", "off");
         try {
-            Config file = configFile.isEmpty()
-                    ? ConfigFactory.empty()
-                    : ConfigFactory.parseFile(
-                            new File(configFile), ConfigParseOptions.defaults().setAllowMissing(false));
+            Config file = configFile.isEmpty() ? ConfigFactory.empty() : SettingsFiles.parse(new File(configFile));
             return ConfigFactory.parseMap(values, "the options and environment variables")
                     .atPath(PostgresqlSettings.ROOT)
                     .withFallback(file)
                     .withFallback(ConfigFactory.defaultOverrides())
-                    .withFallback(ConfigFactory.defaultApplication())
+                    .withFallback(SettingsFiles.loadApplication(PropertiesUse.UNCONDITIONAL))
                     .withFallback(ConfigFactory.defaultReference())
                     // The application's other settings may refer to variables that are set only on the nodes.
                     .resolve(ConfigResolveOptions.defaults().setAllowUnresolved(true));

@@ -141,14 +141,17 @@ public final class IneffectiveSettings {
     public static void checkRootKeys(Set<String> rootKeys, Findings findings) {
         rootKeys.stream()
                 .filter(key -> !key.equals("muster")
-                        && (key.equalsIgnoreCase("muster")
+                        && (SettingParser.trimAndUnquote(key).equalsIgnoreCase("muster")
                                 || key.toUpperCase(Locale.ROOT).startsWith("MUSTER_")))
                 .sorted()
                 .map(SettingParser::trimAndUnquote)
-                .forEach(key -> findings.refuse(new Risk(
-                        key,
-                        "The setting " + key + " has no effect in application.conf or as a system property: keys"
-                                + " there are written in lower case with dots, such as muster.port")));
+                .forEach(
+                        key -> findings.refuse(
+                                new Risk(
+                                        key,
+                                        "The setting " + key
+                                                + " has no effect in application.conf or as a system property: keys"
+                                                + " there are written in lower case with dots, such as muster.port, and without a byte order mark")));
     }
 
     /**

@@ -410,11 +410,11 @@ public final class NodeConfig {
         for (String rule : config.getStringList(EXPIRING_KEYS)) {
             int equals = rule.lastIndexOf('=');
             try {
-                Duration time = ConfigValueFactory.fromAnyRef(rule.substring(equals + 1))
+                Duration time = ConfigValueFactory.fromAnyRef(SettingParser.parseDuration(rule.substring(equals + 1)))
                         .atKey("time")
                         .getDuration("time");
                 timesToLive.put(rule.substring(0, Math.max(0, equals)), time);
-            } catch (ConfigException e) {
+            } catch (ConfigException | IllegalArgumentException e) {
                 throw new IllegalArgumentException(
                         EXPIRING_KEYS + " must have entries such as [cart/=30d], had [" + rule + "]", e);
             }

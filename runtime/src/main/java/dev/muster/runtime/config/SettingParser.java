@@ -24,8 +24,8 @@ final class SettingParser {
     private static final Pattern BRACKETED_LIST = Pattern.compile("\\[(?![0-9A-Fa-f:.]+])(.*)]", Pattern.DOTALL);
 
     private static final Pattern DURATION = Pattern.compile("([0-9]+(?:\\.[0-9]+)?\\s*)([a-zA-Z]*)");
+    private static final Pattern ZERO = Pattern.compile("0+(\\.0+)?");
     private static final Set<String> UNITS = Set.of(
-            "",
             "ns",
             "nanosecond",
             "nanoseconds",
@@ -73,8 +73,10 @@ final class SettingParser {
             return parseBoolean(parseSingleLine(rawValue));
         } else if (defaultValue.valueType() == ConfigValueType.NUMBER) {
             return parseNumber(parseSingleLine(rawValue), !defaultText.contains("."));
-        } else if (rawValue instanceof String && defaultText.matches("[0-9]+ ?(ms|s|m|h)")) {
-            return parseDuration(parseSingleLine(rawValue));
+        } else if (isDuration(defaultValue)) {
+            return parseDuration(rawValue);
+        } else if (defaultText.matches("[0-9]+ ?[KMG]iB")) {
+            return parseSize(rawValue);
         }
         return rawValue instanceof String ? parseSingleLine(rawValue) : rawValue;
     }
@@ -137,9 +139,29 @@ final class SettingParser {
         }
     }
 
-    private static String parseDuration(String text) {
+    static boolean isDuration(ConfigValue defaultValue) {
+        return defaultValue.unwrapped() instanceof String text
+                && text.matches("[0-9]+ ?(ms|s|m|h|d|(milli)?seconds?|minutes?|hours?)");
+    }
+
+    /** The library would take a bare number for bytes. It checks the unit when the value is used. */
+    static String parseSize(Object rawValue) {
+        String text = parseSingleLine(rawValue);
+        if (!ZERO.matcher(text).matches() && text.matches(".*[0-9.]")) {
+            throw new IllegalArgumentException(
+                    "must be a size with its unit, such as 64KiB or 16MiB, was '" + text + "'");
+        }
+        return text;
+    }
+
+    /** The library would take a bare number for milliseconds. A capital M may stand for months. */
+    static String parseDuration(Object rawValue) {
+        String text = parseSingleLine(rawValue);
+        if (ZERO.matcher(text).matches()) {
+            return text;
+        }
         Matcher parts = DURATION.matcher(text);
-        if (parts.matches()) {
+        if (parts.matches() && !parts.group(2).equals("M")) {
             String unit = parts.group(2).toLowerCase(Locale.ROOT);
             String canonicalUnit = UNIT_ALIASES.getOrDefault(unit, unit);
             if (UNITS.contains(canonicalUnit)) {

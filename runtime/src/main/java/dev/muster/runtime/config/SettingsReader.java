@@ -3,6 +3,7 @@ package dev.muster.runtime.config;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
+import com.typesafe.config.ConfigMemorySize;
 import com.typesafe.config.ConfigResolveOptions;
 import com.typesafe.config.ConfigUtil;
 import com.typesafe.config.ConfigValue;
@@ -18,7 +19,9 @@ import dev.muster.runtime.store.NodeStore;
 import dev.muster.sharding.bridge.ShardingConfig;
 import dev.muster.sharding.cluster.release.MessageRoles;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -75,6 +78,27 @@ public final class SettingsReader {
             }
         }
         return new SettingsReader(reference);
+    }
+
+    /** Converts the builder's settings. The library would turn a {@link Duration} or a size into a number without a unit. */
+    public static Config parseBuilder(Map<String, Object> settings) {
+        return ConfigFactory.parseMap(withUnits(settings));
+    }
+
+    private static Map<String, Object> withUnits(Map<?, ?> settings) {
+        Map<String, Object> converted = new LinkedHashMap<>();
+        settings.forEach((key, value) -> {
+            Object withUnit = value;
+            if (value instanceof Duration time) {
+                withUnit = time.toMillis() + "ms";
+            } else if (value instanceof ConfigMemorySize size) {
+                withUnit = size.toBytes() + " B";
+            } else if (value instanceof Map<?, ?> nested && !(value instanceof ConfigValue)) {
+                withUnit = withUnits(nested);
+            }
+            converted.put(String.valueOf(key), withUnit);
+        });
+        return converted;
     }
 
     /** Returns the keys that {@code reference.conf} defines, excluding keys that exist only as system properties. */
@@ -161,7 +185,9 @@ public final class SettingsReader {
     private Object parseValue(String key, ConfigValue value) {
         ConfigValue defaultValue = defaultsByKey.get(key);
         Object rawValue = value.unwrapped();
-        if (defaultValue == null || defaultValue.equals(value) || key.contains("dispatcher.")) {
+        if (defaultValue == null
+                || defaultValue.equals(value)
+                || (key.contains("dispatcher.") && !SettingParser.isDuration(defaultValue))) {
             return rawValue; // Pekko's dispatcher settings accept words in place of numbers
         }
         try {
@@ -176,6 +202,8 @@ public final class SettingsReader {
                 return String.valueOf(rawValue).replaceAll("[\\r\\n]+$", "");
             } else if (key.equals(PostgresqlSettings.ROOT + ".url")) {
                 return SettingParser.trimAndUnquote(rawValue); // The parser's errors would repeat a password in it.
+            } else if (key.equals("muster.memory-budget")) { // Its default, auto, does not show its type.
+                return SettingParser.parseSize(rawValue);
             } else if (PATH_KEYS.contains(key)) {
                 return SettingParser.parsePath(String.valueOf(rawValue));
             }

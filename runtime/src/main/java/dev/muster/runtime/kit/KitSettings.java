@@ -22,7 +22,7 @@ final class KitSettings {
 
     private final Config defaults;
     private final SettingsReader reader = SettingsReader.fromClassPath();
-    private final Config application = StartupPlan.loadApplicationConfig();
+    private final Map<Boolean, Config> applicationsBySpringUse = new ConcurrentHashMap<>();
     private final Map<Map<String, Object>, Config> cache = new ConcurrentHashMap<>();
 
     private KitSettings(Config defaults) {
@@ -42,7 +42,10 @@ final class KitSettings {
     }
 
     private Config merge(Map<String, Object> builderSettings) {
-        return reader.merge(ConfigFactory.parseMap(builderSettings), application, Map.of())
+        Config application = applicationsBySpringUse.computeIfAbsent(
+                builderSettings.containsKey(StartupPlan.SPRING_READS_PROPERTIES_KEY),
+                unused -> StartupPlan.loadApplicationConfig(builderSettings));
+        return reader.merge(SettingsReader.parseBuilder(builderSettings), application, Map.of())
                 .withOnlyPath("muster");
     }
 }

@@ -7,6 +7,8 @@ import com.typesafe.config.ConfigValueFactory;
 import dev.muster.membership.downing.Standing;
 import dev.muster.membership.formation.MembershipConfigValidator;
 import dev.muster.membership.risk.AcceptedRisks;
+import dev.muster.membership.settings.SettingsFiles;
+import dev.muster.membership.settings.SettingsFiles.PropertiesUse;
 import dev.muster.membership.swim.ClusterFeatures;
 import dev.muster.persistence.cassandra.DriverSettings;
 import dev.muster.persistence.provider.CheckedStore;
@@ -65,6 +67,8 @@ public record StartupPlan(
         ProtocolTable protocol,
         NodeStore store,
         @Nullable CheckedStore checkedStore) {
+    /** The starter sets this on the builder, to which it passes what Spring Boot has read. */
+    public static final String SPRING_READS_PROPERTIES_KEY = "muster-internal.spring-reads-properties";
     /** Creates the plan of a node that hosts all of its types. */
     public static StartupPlan create(
             Map<String, Object> builderSettings,
@@ -89,9 +93,9 @@ public record StartupPlan(
         FileDescriptorLimit.requireEnough();
         try {
             ReferenceConfCheck.requireAllModules();
-            Config application = loadApplicationConfig();
+            Config application = loadApplicationConfig(builderSettings);
             Findings findings = new Findings();
-            Config builder = ConfigFactory.parseMap(builderSettings);
+            Config builder = SettingsReader.parseBuilder(builderSettings);
             Config configured = SettingsReader.fromClassPath().merge(builder, application, System.getenv(), findings);
             Config merged = OwnAddress.detect(configured, tls != null, findings::warn);
             NodeSettings settings = SettingsReader.read(merged, tls);
@@ -128,10 +132,12 @@ public record StartupPlan(
     }
 
     /** Loads {@code application.conf} with the system properties on top, without resolving it. */
-    public static Config loadApplicationConfig() {
+    public static Config loadApplicationConfig(Map<String, Object> builderSettings) {
+        PropertiesUse use =
+                builderSettings.containsKey(SPRING_READS_PROPERTIES_KEY) ? PropertiesUse.NONE : PropertiesUse.ALL;
         try {
             return splitContactPoints(ConfigFactory.defaultOverrides())
-                    .withFallback(ConfigFactory.defaultApplication());
+                    .withFallback(SettingsFiles.loadApplication(use));
         } catch (ConfigException.Parse e) {
             String reason = String.valueOf(e.getMessage());
             boolean isUtf16 = reason.indexOf('\0') >= 0 || reason.contains("control character 0x0");
@@ -296,8 +302,8 @@ public record StartupPlan(
      */
     private static Config applicationConfigOrEmpty() {
         try {
-            return loadApplicationConfig();
-        } catch (ConfigException e) {
+            return loadApplicationConfig(Map.of());
+        } catch (ConfigException | IllegalArgumentException e) {
             return ConfigFactory.empty();
         }
     }

@@ -305,4 +305,12 @@ class NodeConfigTest {
         NodeSettings settings = SettingsReader.read(merged, null);
         return NodeConfig.build(settings, merged, application, ProtocolTable.of(List.of()));
     }
+
+    @Test
+    void a_time_to_live_needs_its_unit() {
+        for (String rule : List.of("session/=3600", "session/=1M")) {
+            assertThatThrownBy(() -> configOf("", "", Map.of("MUSTER_EXPIRING_KEYS", rule)))
+                    .hasMessage("muster.expiring-keys must have entries such as [cart/=30d], had [" + rule + "]");
+        }
+    }
 }

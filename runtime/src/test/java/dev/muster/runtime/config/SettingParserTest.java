@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import com.typesafe.config.ConfigMemorySize;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -25,7 +27,8 @@ class SettingParserTest {
                 "join-timeout | 5 seconds | 5 seconds",
                 "join-timeout | 30 Sec | 30 s",
                 "join-timeout | \"5s\" | 5s",
-                "join-timeout | 5000 | 5000",
+                "persistence.postgresql.journal.circuit-breaker.call-timeout | 0 | 0",
+                "memory-budget | 64M | 64M",
                 "insecure | TRUE | true",
                 "insecure | yes | yes",
                 "insecure | 1 | true",
@@ -58,6 +61,10 @@ class SettingParserTest {
             delimiter = '|',
             value = {
                 "join-timeout | soon | must be a time with its unit, such as 500ms, 5s or 2m, was 'soon'",
+                "once.remember | 86400 | must be a time with its unit, such as 500ms, 5s or 2m, was '86400'",
+                "once.remember | 1M | must be a time with its unit, such as 500ms, 5s or 2m, was '1M'",
+                "memory-budget | 4096 | must be a size with its unit, such as 64KiB or 16MiB, was '4096'",
+                "api.max-body | 2048 | must be a size with its unit, such as 64KiB or 16MiB, was '2048'",
                 "insecure | perhaps | must be true or false, was 'perhaps'",
                 "port | 7,355 | must be a number, was '7,355'",
                 "port | 7.5 | must be a whole number, was 7.5",
@@ -100,6 +107,33 @@ class SettingParserTest {
 
         assertThat(List.of(merged.getString("muster.downing.local.lease"), merged.getString("muster.downing.profile")))
                 .containsExactly("3000 ms", "LAN");
+    }
+
+    @Test
+    void every_time_and_size_needs_its_unit() {
+        SettingsReader reader = SettingsReader.fromClassPath();
+        List<String> keys = ConfigFactory.defaultReference().withOnlyPath("muster").entrySet().stream()
+                .filter(entry -> entry.getValue().unwrapped().toString().matches("[0-9.]+ ?[a-zA-Z]+"))
+                .map(Map.Entry::getKey)
+                .toList();
+
+        assertThat(keys)
+                .hasSizeGreaterThan(50)
+                .allSatisfy(key -> assertThatThrownBy(() -> reader.merge(
+                                ConfigFactory.empty(), ConfigFactory.parseString(key + " = 3600"), Map.of()))
+                        .hasMessageContainingAll(key, "with its unit"));
+    }
+
+    @Test
+    void a_duration_or_a_size_from_the_builder_has_its_unit() {
+        Config builder = SettingsReader.parseBuilder(Map.of(
+                "muster.once", Map.of("remember", Duration.ofHours(2)),
+                "muster.largest-message", ConfigMemorySize.ofBytes(1 << 20)));
+
+        Config merged = SettingsReader.fromClassPath().merge(builder, ConfigFactory.empty(), Map.of());
+
+        assertThat(merged.getDuration("muster.once.remember")).hasHours(2);
+        assertThat(merged.getBytes("muster.largest-message")).isEqualTo(1 << 20);
     }
 
     private static Config read(String key, String written) {

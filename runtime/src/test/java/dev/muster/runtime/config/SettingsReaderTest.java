@@ -167,7 +167,7 @@ class SettingsReaderTest {
                         + " bytes)",
                 "muster.largest-message = 17 MiB | muster.largest-message must be between 64 KiB and 16 MiB, was 17 MiB"
                         + " (17825792 bytes)",
-                "muster.memory-budget = 100 | muster.memory-budget must be auto or a size between 1 KiB and 1 PiB, was 100"
+                "muster.memory-budget = 100 B | muster.memory-budget must be auto or a size between 1 KiB and 1 PiB, was 100 B"
                         + " (100 bytes)",
                 "muster.once.remember = 1 s | muster.once.remember must be from 1 minute to 365 days, was 1000 ms",
                 "muster.once.most = 0 | muster.once.most must be from 1 to 1000000, was 0",

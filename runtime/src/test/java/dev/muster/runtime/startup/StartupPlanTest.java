@@ -30,7 +30,7 @@ class StartupPlanTest {
             delimiter = '|',
             value = {
                 "persistence.sqlite.synchronous | EXTRA | must be OFF, NORMAL or FULL, was \"EXTRA\"",
-                "persistence.sqlite.busy-timeout | 3 | must be 10 ms to 60 s, was 3 ms",
+                "persistence.sqlite.busy-timeout | 3ms | must be 10 ms to 60 s, was 3 ms",
                 "persistence.sqlite.journal.replay-filter.mode | x | must be one of fail, warn, repair-by-discard-old, off,"
                         + " was 'x'",
                 "persistence.sqlite.snapshot.class | a.B | must be a class on the class path, was 'a.B'",

@@ -21,11 +21,14 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyN
 import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.EnumerablePropertySource;
 import org.springframework.core.env.Environment;
+import org.springframework.core.env.PropertySource;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 
 /**
- * Reads the settings of the node and of the Cassandra driver from Spring's {@code Environment}, using Spring Boot's
+ * Reads the settings of the node, of the Cassandra driver and of Pekko from Spring's {@code Environment}, using Spring Boot's
  * relaxed binding and its order of property sources.
  */
 public final class NodeProperties {
@@ -67,7 +70,29 @@ public final class NodeProperties {
      * can reject them.
      */
     public static Map<String, Object> of(Environment environment) {
-        return new NodeProperties(environment).readValues();
+        Map<String, Object> values = new NodeProperties(environment).readValues();
+        if (environment instanceof ConfigurableEnvironment configurable) {
+            values.putAll(readPekkoValues(configurable));
+        }
+        return values;
+    }
+
+    /** Pekko's keys can contain class names, so they are passed on as written. The node reads system properties itself. */
+    private static Map<String, Object> readPekkoValues(ConfigurableEnvironment environment) {
+        Map<String, Object> values = new TreeMap<>();
+        for (PropertySource<?> source : environment.getPropertySources()) {
+            if (source instanceof EnumerablePropertySource<?> names) {
+                for (String name : names.getPropertyNames()) {
+                    String value = name.startsWith("pekko.") && System.getProperty(name) == null
+                            ? environment.getProperty(name)
+                            : null;
+                    if (value != null && !value.isEmpty()) { // An empty block of YAML is an empty string.
+                        values.put(name.replaceAll("\\[([0-9]+)]", ".$1"), value);
+                    }
+                }
+            }
+        }
+        return values;
     }
 
     private void registerSetting(String key, PropertyType type) {

@@ -80,7 +80,7 @@ enum PropertyType {
         if (this == DURATION && upper.startsWith("P")) {
             return convertIsoDuration(text);
         } else if ((this == SIZE || this == SIZE_OR_AUTO) && upper.matches("[0-9]{1,9} ?[KMG]B")) {
-            return String.valueOf(DataSize.parse(upper.replace(" ", "")).toBytes());
+            return DataSize.parse(upper.replace(" ", "")).toBytes() + " B";
         }
         return text;
     }

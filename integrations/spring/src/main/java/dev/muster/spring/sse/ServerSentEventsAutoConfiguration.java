@@ -44,6 +44,10 @@ final class ServerSentEventsAutoConfiguration {
     }
 
     private static Duration readDuration(Environment environment, String key, Duration defaultValue) {
+        String text = Binder.get(environment).bind(key, String.class).orElse("");
+        if (String.valueOf(text).strip().matches("0*[1-9][0-9]*")) {
+            throw new StartFailure(key + " must be a time with its unit, such as 15s, was " + text);
+        }
         Duration value =
                 requireNonNull(Binder.get(environment).bind(key, Duration.class).orElse(defaultValue));
         if (value.toMillis() < 1) {

@@ -32,9 +32,9 @@ class NodePropertiesTest {
                 "muster.join_timeout: PT2M                  | {muster.join-timeout=120s}",
                 "muster.discovery.interval: pt0.5s          | {muster.discovery.interval=500ms}",
                 "muster.join-timeout: Paris                 | {muster.join-timeout=Paris}",
-                "muster.largest-message: 64KB               | {muster.largest-message=65536}",
+                "muster.largest-message: 64KB               | {muster.largest-message=65536 B}",
                 "muster.largest-message: 1 MiB              | {muster.largest-message=1 MiB}",
-                "muster.memory-budget: 64MB                 | {muster.memory-budget=67108864}",
+                "muster.memory-budget: 64MB                 | {muster.memory-budget=67108864 B}",
                 "muster.memory-budget: auto                 | {muster.memory-budget=auto}",
                 "muster.zone: PT2M                          | {muster.zone=PT2M}",
                 "muster.persistence.sqlite.synchronous: OFF | {muster.persistence.sqlite.synchronous=off}",
@@ -43,6 +43,7 @@ class NodePropertiesTest {
                 "muster: {tls: }                            | {}",
                 "muster.prot: 1                             | {muster.prot=1}",
                 "muster.sedes: [a, b]                       | {muster.sedes=[a, b]}",
+                "pekko.loggers: [a.B]                       | {pekko.loggers.0=a.B}",
                 "server.port: 1                             | {}"
             })
     void values_follow_the_binding_rules_of_spring_boot(String yaml, String expected) throws IOException {

@@ -57,4 +57,10 @@ class ServerSentEventsAutoConfigurationTest {
             return ServerSentEvents.of(headlines).withPublicAccess();
         }
     }
+
+    @Test
+    void a_time_without_a_unit_is_refused() {
+        runner.withPropertyValues("spring.muster.sse.stall-timeout=120")
+                .run(context -> assertThat(context).getFailure().rootCause().hasMessageContaining("with its unit"));
+    }
 }
