@@ -32,7 +32,8 @@ public final class ThrowableText {
         }
     }
 
-    static @Nullable Throwable causeOf(Throwable failure) {
+    /** Returns null if the exception has no cause or cannot supply it. */
+    public static @Nullable Throwable causeOf(Throwable failure) {
         try {
             return failure.getCause();
         } catch (Throwable unprintable) {

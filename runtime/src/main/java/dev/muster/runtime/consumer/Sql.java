@@ -23,7 +23,8 @@ import javax.sql.DataSource;
  *
  * <p>Muster stores the consumer's offset in the same transaction as your rows, so each event takes effect exactly once.
  * It uses the tables {@code muster_consumer} and {@code muster_consumed} for this, and creates them if they are
- * missing. A transaction contains up to 100 events. Immutable.
+ * missing. A transaction contains up to 100 events, or one while the consumer's transactions conflict. With the Spring
+ * starter, a {@code JdbcClient} or {@code JdbcTemplate} of the same data source joins it. Immutable.
  *
  * @param <V> the event type
  */

@@ -1,6 +1,7 @@
 package dev.muster.runtime.consumer;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.log.ThrowableText;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.store.PooledConnections;
@@ -10,12 +11,17 @@ import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
@@ -29,6 +35,10 @@ import org.slf4j.Logger;
  * <p>A writer might catch the exception of a statement that has aborted the transaction. PostgreSQL then silently turns
  * the commit into a rollback, while the other databases continue outside the lost transaction. To detect this, the
  * event's row in {@link HandledEvents} is read back after each call to the writer.
+ *
+ * <p>Sharing a transaction must not fail an event, so an error of the database is reported only if its event was alone. Otherwise
+ * the batch is repeated with a commit after each event. Shares that update the same rows deadlock in every batch, and
+ * PostgreSQL needs a second to notice, so after a conflict all shares on this node commit each event for a while.
  */
 final class SqlTarget<V> implements ConsumerTarget<V> {
     private static final Logger LOG = OneLineLogger.of(SqlTarget.class);
@@ -44,29 +54,26 @@ final class SqlTarget<V> implements ConsumerTarget<V> {
                     + " normally. Do not catch an SQLException without rolling back to a savepoint; to ignore duplicates, use"
                     + " ON CONFLICT or its equivalent";
 
+    /** The class of the SQL states for deadlocks and serialization failures. */
+    private static final String TRANSACTION_ROLLBACK = "40";
+
+    private static final Duration SINGLE_EVENT_PERIOD = Duration.ofMinutes(1);
+    /** A single event can lose a conflict with the batch of another node. */
+    private static final int MAX_CONFLICT_RETRIES = 10;
+
+    private static final int MAX_CAUSE_DEPTH = 20;
+    private static final TransactionBridge BRIDGE = ServiceLoader.load(
+                    TransactionBridge.class, SqlTarget.class.getClassLoader())
+            .findFirst()
+            .orElse((dataSource, connection, followsOtherEvents, call) -> {
+                call.run();
+                return null;
+            });
+
     private final Sql<V> sql;
     private final Executor executor;
     private final ShareClaims claims;
-
-    /** Thrown when one event of a batch fails and the transaction must be rolled back. */
-    private static final class EventFailedException extends Exception {
-        private static final long serialVersionUID = 1L;
-
-        private final int index;
-
-        EventFailedException(int index, Throwable cause) {
-            super(null, cause);
-            this.index = index;
-        }
-    }
-
-    private static final class CommitFailedException extends SQLException {
-        private static final long serialVersionUID = 1L;
-
-        CommitFailedException(SQLException cause) {
-            super(cause.getMessage(), cause);
-        }
-    }
+    private volatile long batchingResumesNanos = System.nanoTime();
 
     @FunctionalInterface
     private interface TransactionBody<T> {
@@ -130,73 +137,142 @@ final class SqlTarget<V> implements ConsumerTarget<V> {
 
     @Override
     public CompletionStage<BatchOutcome> handleBatch(EventBatch<V> batch) {
-        return CompletableFuture.supplyAsync(() -> writeBatch(batch), executor);
+        return CompletableFuture.supplyAsync(() -> new BatchWriter(batch).write(), executor);
     }
 
-    /**
-     * Writes the batch in one transaction. If an event fails, a second transaction writes the events that precede it.
-     */
-    private BatchOutcome writeBatch(EventBatch<V> batch) {
-        if (batch.control().shouldStop()) {
-            return batch.toOutcome(0, null);
+    /** Writes one batch, in as few transactions as its events allow, and on one connection unless one of them fails. */
+    private final class BatchWriter {
+        private final EventBatch<V> batch;
+        private final BatchControl control;
+        /** The index at which to stop, which is that of an event whose writer has failed. */
+        private int end;
+
+        private int committedCount;
+        /** How many events have been started, counting from the start of the batch. */
+        private int startedCount;
+
+        private boolean isWritingEvent;
+        private boolean isOneByOne;
+        private int conflictCount;
+        private TransactionBridge.@Nullable Listener listener;
+
+        BatchWriter(EventBatch<V> batch) {
+            this.batch = batch;
+            this.control = batch.control();
+            this.end = batch.events().size();
         }
-        batch.control().beginEvent(batch.events().get(0));
-        try {
-            return batch.toOutcome(
-                    runInTransaction(batch.control(), tables -> writeEventsAndOffset(batch, tables)), null);
-        } catch (EventFailedException failed) {
-            Throwable cause = failed.getCause() == null ? failed : failed.getCause();
-            if (failed.index == 0) {
-                return batch.toOutcome(0, cause);
+
+        BatchOutcome write() {
+            Throwable failureAtEnd = null;
+            while (committedCount < end && !control.shouldStop()) {
+                try {
+                    control.beginEvent(batch.events().get(committedCount));
+                    startedCount = committedCount;
+                    runInTransaction(control, this::writeRemainingEvents);
+                    return batch.toOutcome(committedCount, committedCount == end ? failureAtEnd : null);
+                } catch (Throwable failed) {
+                    boolean wasAlone = startedCount - committedCount <= 1;
+                    if (hasSqlState(failed, TRANSACTION_ROLLBACK) && ++conflictCount <= MAX_CONFLICT_RETRIES) {
+                        commitEachEventForAWhile();
+                    } else if (wasAlone || (failed instanceof TimeoutException && !isWritingEvent)) {
+                        return batch.toOutcome(committedCount, failed);
+                    } else if (isWritingEvent && !hasSqlState(failed, "")) {
+                        failureAtEnd = failed;
+                        end = startedCount - 1;
+                    } else {
+                        LOG.debug("Repeating a batch of the consumer [{}] event by event", batch.shareId(), failed);
+                        isOneByOne = true;
+                    }
+                }
             }
-            BatchOutcome prefixOutcome = writeBatch(batch.takeFirst(failed.index));
-            return prefixOutcome.handledCount() == failed.index ? batch.toOutcome(failed.index, cause) : prefixOutcome;
-        } catch (CommitFailedException failed) {
-            // Any of the events may have violated a deferred constraint. Halve the batch repeatedly to find out which
-            // one.
-            int size = batch.events().size();
-            return size == 1 ? batch.toOutcome(0, failed.getCause()) : writeBatch(batch.takeFirst(size / 2));
-        } catch (Throwable failed) {
-            return batch.toOutcome(0, failed);
+            return batch.toOutcome(committedCount, null);
         }
-    }
 
-    /**
-     * Writes the events and the new offset in the current transaction. Returns the number of events written, which is
-     * less than the batch size if the batch was stopped.
-     */
-    private int writeEventsAndOffset(EventBatch<V> batch, ConsumerTables tables) throws Exception {
-        BatchControl control = batch.control();
-        String consumer = control.callInterruptibly(
-                () -> tables.resolveConsumerKey(batch.shareId().consumerKey()));
-        ShareOffsets offsets =
-                new ShareOffsets(tables, consumer, batch.shareId().index());
-        HandledEvents handledEvents = new HandledEvents(tables, consumer);
-        Connection guarded = forbidTransactionControl(tables.connection());
+        private void commitEachEventForAWhile() {
+            if (isBatching()) {
+                LOG.info(
+                        "The transactions of the consumer [{}] conflict, so it commits each event for {} s",
+                        batch.shareId().consumerKey(),
+                        SINGLE_EVENT_PERIOD.toSeconds());
+            }
+            batchingResumesNanos = System.nanoTime() + SINGLE_EVENT_PERIOD.toNanos();
+        }
 
-        control.runInterruptibly(() -> offsets.lockAndVerifyOffset(batch.startOffset()));
-        int count = 0;
-        for (; count < batch.events().size() && control.tryAdvanceTo(count); count++) {
-            try {
-                writeEvent(batch.events().get(count), handledEvents, guarded, control);
-            } catch (Throwable failed) {
-                throw new EventFailedException(count, failed);
+        private boolean writeRemainingEvents(ConsumerTables tables) throws Exception {
+            startedCount = committedCount;
+            isWritingEvent = false;
+            String consumer = control.callInterruptibly(
+                    () -> tables.resolveConsumerKey(batch.shareId().consumerKey()));
+            do {
+                try {
+                    writeAndCommit(tables, consumer);
+                } finally {
+                    notifyListener();
+                }
+            } while (committedCount < end && control.tryAdvanceTo(committedCount));
+            return true;
+        }
+
+        private void writeAndCommit(ConsumerTables tables, String consumer) throws Exception {
+            ShareOffsets offsets =
+                    new ShareOffsets(tables, consumer, batch.shareId().index());
+            HandledEvents handledEvents = new HandledEvents(tables, consumer);
+            Connection guarded = forbidTransactionControl(tables.connection());
+            EventOffset startOffset = batch.offsetAfter(committedCount);
+
+            control.beginEvent(batch.events().get(committedCount));
+            control.runInterruptibly(() -> offsets.lockAndVerifyOffset(startOffset));
+            while (startedCount < end && hasRoomForEvent() && control.tryAdvanceTo(startedCount)) {
+                isWritingEvent = true;
+                writeEvent(batch.events().get(startedCount++), handledEvents, guarded);
+                isWritingEvent = false;
+            }
+            control.runInterruptibly(() -> {
+                offsets.compareAndSetOffset(startOffset, batch.offsetAfter(startedCount));
+                tables.connection().commit();
+            });
+            committedCount = startedCount;
+            conflictCount = 0;
+        }
+
+        private boolean hasRoomForEvent() {
+            return startedCount == committedCount || (!isOneByOne && listener == null && isBatching());
+        }
+
+        private void writeEvent(EntityEvent<V> event, HandledEvents handledEvents, Connection guarded)
+                throws Exception {
+            control.beginEvent(event);
+            Optional<Row> row = control.callInterruptibly(
+                    () -> Optional.ofNullable(handledEvents.markHandled(event.persistenceId(), event.sequenceNr())));
+            if (row.isPresent()) {
+                control.runInterruptibly(() -> listener = BRIDGE.run(
+                        sql.dataSource(),
+                        guarded,
+                        startedCount - committedCount > 1,
+                        () -> sql.writer().write(event, guarded)));
+                control.runInterruptibly(() -> requireTransactionIntact(handledEvents, row.get()));
             }
         }
-        EventOffset newOffset = batch.offsetAfter(count);
-        control.runInterruptibly(() -> offsets.compareAndSetOffset(batch.startOffset(), newOffset));
-        return count;
+
+        private void notifyListener() throws Exception {
+            TransactionBridge.Listener waiting = listener;
+            listener = null;
+            if (waiting != null) {
+                control.runInterruptibly(() -> waiting.onEnd(committedCount == startedCount));
+            }
+        }
     }
 
-    private void writeEvent(EntityEvent<V> event, HandledEvents handledEvents, Connection guarded, BatchControl control)
-            throws Exception {
-        control.beginEvent(event);
-        Optional<Row> row = control.callInterruptibly(
-                () -> Optional.ofNullable(handledEvents.markHandled(event.persistenceId(), event.sequenceNr())));
-        if (row.isPresent()) {
-            control.runInterruptibly(() -> sql.writer().write(event, guarded));
-            control.runInterruptibly(() -> requireTransactionIntact(handledEvents, row.get()));
-        }
+    private boolean isBatching() {
+        return System.nanoTime() - batchingResumesNanos >= 0;
+    }
+
+    /** Spring and other libraries wrap the driver's exception. */
+    private static boolean hasSqlState(Throwable failure, String prefix) {
+        return Stream.iterate(failure, Objects::nonNull, ThrowableText::causeOf)
+                .limit(MAX_CAUSE_DEPTH)
+                .anyMatch(cause ->
+                        cause instanceof SQLException failed && ConsumerTables.hasSqlStateClass(failed, prefix));
     }
 
     private static void requireTransactionIntact(HandledEvents handledEvents, Row row) throws SQLException {
@@ -263,7 +339,7 @@ final class SqlTarget<V> implements ConsumerTarget<V> {
         T result;
         try {
             result = body.run(new ConsumerTables(connection, claims, control.timeLimit()));
-            control.runInterruptibly(() -> commit(connection));
+            control.runInterruptibly(connection::commit);
         } catch (Throwable failed) {
             rollBack(connection, wasAutoCommit, failed);
             throw failed;
@@ -279,14 +355,6 @@ final class SqlTarget<V> implements ConsumerTarget<V> {
             }
         } catch (SQLException | RuntimeException unsupported) {
             LOG.warn("Failed to abort the connection of a consumer that has timed out", unsupported);
-        }
-    }
-
-    private static void commit(Connection connection) throws CommitFailedException {
-        try {
-            connection.commit();
-        } catch (SQLException failed) {
-            throw new CommitFailedException(failed);
         }
     }
 

@@ -123,7 +123,9 @@ class SqlTargetTest {
         BatchOutcome first = get(one.handleBatch(batch(start, 1, "a", "b", "orphan", "d")));
         BatchOutcome second = get(one.handleBatch(batch(new EventOffset("2"), 3, "orphan", "d")));
 
-        assertThat(first).isEqualTo(new BatchOutcome(2, new EventOffset("2"), null));
+        assertThat(first.newOffset()).isEqualTo(new EventOffset("2"));
+        assertThat(first.handledCount()).isEqualTo(2);
+        assertThat(first.failure()).hasMessageContaining("FOREIGN KEY");
         assertThat(second.handledCount()).isZero();
         assertThat(second.failure()).hasMessageContaining("FOREIGN KEY");
     }

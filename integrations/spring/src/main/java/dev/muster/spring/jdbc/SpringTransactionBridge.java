@@ -1,0 +1,31 @@
+package dev.muster.spring.jdbc;
+
+import dev.muster.runtime.consumer.TransactionBridge;
+import java.sql.Connection;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.ClassUtils;
+
+/** Runs each event as a {@link JoinedTransaction} if the application has Spring JDBC, which is optional. */
+public final class SpringTransactionBridge implements TransactionBridge {
+    private static final boolean HAS_SPRING_JDBC = isPresent("org.springframework.jdbc.datasource.ConnectionHolder");
+    private static final boolean HAS_SPRING_JPA = isPresent("org.springframework.orm.jpa.JpaTransactionManager");
+
+    /** Called by {@link java.util.ServiceLoader}. */
+    public SpringTransactionBridge() {}
+
+    @Override
+    public @Nullable Listener run(
+            DataSource dataSource, Connection connection, boolean followsOtherEvents, WriterCall call)
+            throws Exception {
+        if (HAS_SPRING_JDBC) {
+            return new JoinedTransaction(dataSource, connection, followsOtherEvents, HAS_SPRING_JPA).run(call);
+        }
+        call.run();
+        return null;
+    }
+
+    private static boolean isPresent(String className) {
+        return ClassUtils.isPresent(className, SpringTransactionBridge.class.getClassLoader());
+    }
+}
