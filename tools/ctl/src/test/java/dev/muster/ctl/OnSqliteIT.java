@@ -1,13 +1,13 @@
 package dev.muster.ctl;
 
-import dev.muster.persistence.ctl.RestoredCommand;
-import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.persistence.ctl.RestoredCommand;
 import dev.muster.runtime.Node;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
