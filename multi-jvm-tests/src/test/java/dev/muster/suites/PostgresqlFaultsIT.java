@@ -208,7 +208,8 @@ class PostgresqlFaultsIT {
                             .as("the errors of %s", node)
                             .filteredOn(line -> line.contains("ERROR"))
                             .anySatisfy(line -> assertThat(line)
-                                    .contains("has lost writes", "outdated replica was promoted", "muster ctl restored"));
+                                    .contains(
+                                            "has lost writes", "outdated replica was promoted", "muster ctl restored"));
                     assertThat(Files.readString(node.log())).doesNotContain(primary.password());
                 }
                 assertThat(clients.acknowledged().stream().filter(id -> id >= firstIdAfterPromotion))
