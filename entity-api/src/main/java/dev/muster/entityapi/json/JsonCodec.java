@@ -167,10 +167,14 @@ public final class JsonCodec {
         StackTraceElement[] frames = failure instanceof IllegalArgumentException && failure.getCause() == null
                 ? failure.getStackTrace()
                 : new StackTraceElement[0];
-        return frames.length > 0 && isOwnClass(frames[0].getClassName()) ? failure.getMessage() : null;
+        return frames.length > 0 && isOwnCode(frames[0]) ? failure.getMessage() : null;
     }
 
-    private boolean isOwnClass(String className) {
+    private boolean isOwnCode(StackTraceElement frame) {
+        if (frame.getMethodName().equals("constructor-impl")) {
+            return true; // This is the init block of a Kotlin value class, which the declared types may not show.
+        }
+        String className = frame.getClassName();
         return !className.startsWith("java.")
                 && codec.findClasses().stream()
                         .anyMatch(part -> outermostOf(part.getName()).equals(outermostOf(className)));
