@@ -24,6 +24,9 @@ spec:
     metadata:
       labels:
         app.kubernetes.io/name: shop
+      annotations:
+        # Otherwise, the Cluster Autoscaler would never remove a machine with one of these pods.
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp,locks,data
     spec:
       # Covers the preStop pause plus the 90 s allowed for a graceful shutdown.
       terminationGracePeriodSeconds: 100

@@ -139,7 +139,8 @@
         <junit.version>5.12.2</junit.version>
         <logback.version>1.5.34</logback.version>
         <postgresql.version>42.7.11</postgresql.version>
-        <sqlite.version>3.49.1.0</sqlite.version>
+        <!-- Nodes refuse the version that Boot 3 manages. This is the oldest one that they accept. -->
+        <sqlite.version>3.51.3.0</sqlite.version>
       </properties>
     </profile>
   </profiles>

@@ -14,6 +14,8 @@
 
   <properties>
     <muster.version>0.1.0-SNAPSHOT</muster.version>
+    <!-- Spring Boot 3.5 would select a version that can corrupt the journal, which a node refuses. -->
+    <sqlite-jdbc.version>3.54.1.0</sqlite-jdbc.version>
   </properties>
 
   <dependencies>

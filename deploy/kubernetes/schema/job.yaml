@@ -9,6 +9,10 @@ metadata:
 spec:
   backoffLimit: 2
   template:
+    metadata:
+      annotations:
+        # Istio's classic sidecar never exits, so the job would never complete. This has no effect without Istio.
+        sidecar.istio.io/nativeSidecar: "true"
     spec:
       restartPolicy: Never
       enableServiceLinks: false

@@ -281,6 +281,28 @@ class KubernetesTest {
                 .containsEntry("traffic.sidecar.istio.io/excludeOutboundPorts", port);
     }
 
+    @Test
+    void an_istio_sidecar_lets_the_schema_job_complete() throws IOException {
+        assertThat(Manifests.schemaTemplate().getMetadata().getAnnotations())
+                .containsEntry("sidecar.istio.io/nativeSidecar", "true");
+    }
+
+    @Test
+    void no_local_volume_keeps_the_autoscaler_from_removing_a_machine() {
+        String evictable = manifests
+                .deployment()
+                .getSpec()
+                .getTemplate()
+                .getMetadata()
+                .getAnnotations()
+                .get("cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes");
+
+        assertThat(manifests.pod().getVolumes())
+                .filteredOn(volume -> volume.getEmptyDir() != null)
+                .map(volume -> volume.getName())
+                .containsExactlyInAnyOrder(evictable.split(",", -1));
+    }
+
     private Manifests patched(String name) throws IOException {
         return manifests.patched(Manifests.FOLDER.resolve("patches/" + name + ".yaml"));
     }

@@ -7,6 +7,7 @@ import io.fabric8.kubernetes.api.model.EnvVar;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.IntOrString;
 import io.fabric8.kubernetes.api.model.PodSpec;
+import io.fabric8.kubernetes.api.model.PodTemplateSpec;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.apps.Deployment;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
@@ -123,9 +124,13 @@ record Manifests(List<HasMetadata> resources) {
 
     /** Returns the pod of the schema step, which is applied separately. */
     static PodSpec schemaPod() throws IOException {
+        return schemaTemplate().getSpec();
+    }
+
+    static PodTemplateSpec schemaTemplate() throws IOException {
         Job job =
                 (Job) parse(Files.readString(FOLDER.resolve("schema/job.yaml"))).get(0);
-        return job.getSpec().getTemplate().getSpec();
+        return job.getSpec().getTemplate();
     }
 
     Deployment deployment() {

@@ -18,6 +18,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -179,7 +180,19 @@ class PostgresqlFaultsIT {
         }
     }
 
+    static final class AsynchronousSetup implements NodeSetup {
+        @Override
+        public void prepare(String name, Node.Builder node) {
+            new Setup().prepare(name, node);
+            node.settings(Map.of("muster.accepted-risks", List.of("asynchronous-replication")));
+        }
+    }
+
     @Nested
+    @ClusterTest(
+            nodes = 3,
+            entities = {Account.class, Transfer.class, Views.Sum.class},
+            setup = AsynchronousSetup.class)
     class StaleReplica extends PostgresqlFixture {
         private PostgresqlServer replica;
 

@@ -15,6 +15,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.cassandra.CassandraServer;
 import dev.muster.cassandra.Nodetool;
+import dev.muster.membership.risk.Risk;
 import dev.muster.persistence.cassandra.CassandraStore;
 import dev.muster.persistence.cassandra.DriverSessions;
 import dev.muster.persistence.cassandra.TestCassandra;
@@ -114,11 +115,27 @@ class HardenedCassandraTest {
     }
 
     @Test
-    void a_role_that_may_not_read_the_settings_of_the_servers_has_no_risk() {
+    void a_single_server_on_loopback_needs_no_grant_for_its_settings() {
         await().atMost(PATIENCE).ignoreExceptions().untilAsserted(this::check);
         Config config = configOf(keyspace, keyspace).withFallback(ConfigFactory.load());
 
         assertThat(CassandraStore.inspect(config).risks()).isEmpty();
+    }
+
+    @Test
+    void the_commit_log_of_another_machine_is_a_risk_until_the_grant_of_the_manual_lets_it_be_checked() {
+        await().atMost(PATIENCE).ignoreExceptions().untilAsserted(this::check);
+        Config config = configOf(keyspace, keyspace).withFallback(ConfigFactory.load());
+
+        assertThat(TestCassandra.findRisksBeyondLoopback(config))
+                .map(Risk::name)
+                .containsExactly("single-replica", "unchecked-commit-log");
+
+        execute("GRANT SELECT ON system_views.settings TO $k");
+
+        assertThat(TestCassandra.findRisksBeyondLoopback(config))
+                .map(Risk::name)
+                .containsExactly("single-replica", "periodic-commit-log");
     }
 
     @Test
@@ -196,14 +213,37 @@ class HardenedCassandraTest {
         assertThat(countCommitsWith("a secret")).isZero();
         nodetool.compact(keyspace);
         nodetool.compact("system");
+        assertThat(findDataFilesWith("a secret")).isEmpty();
+    }
+
+    @Test
+    void erased_events_leave_repaired_files_only_if_a_repair_precedes_the_compaction() throws IOException {
+        check();
+        JournalClient writer = JournalClient.recovered(startNode(), "Diary|a");
+        writer.write(1, List.of("an old confession"));
+        nodetool.markRepaired(keyspace, "event");
+        writer.deleteTo(JournalGenerations.SPAN);
+
+        nodetool.compact(keyspace);
+        nodetool.compact("system");
+        assertThat(findDataFilesWith("an old confession")).isNotEmpty();
+
+        nodetool.markRepaired(keyspace, "event");
+        nodetool.compact(keyspace);
+        assertThat(findDataFilesWith("an old confession")).isEmpty();
+    }
+
+    private static List<Path> findDataFilesWith(String text) throws IOException {
+        List<Path> found = new ArrayList<>();
         try (Stream<Path> files = Files.walk(directory.resolve("data"))) {
             for (Path file :
                     files.filter(path -> path.toString().endsWith("Data.db")).toList()) {
-                assertThat(new String(Files.readAllBytes(file), ISO_8859_1).contains("a secret"))
-                        .as("%s", file)
-                        .isFalse();
+                if (new String(Files.readAllBytes(file), ISO_8859_1).contains(text)) {
+                    found.add(file);
+                }
             }
         }
+        return found;
     }
 
     @Test

@@ -9,6 +9,8 @@ import dev.muster.runtime.web.Pages;
 import dev.muster.sharding.cluster.release.ApplicationStart;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.apache.pekko.actor.CoordinatedShutdown;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
@@ -25,7 +27,7 @@ import org.springframework.core.Ordered;
 /**
  * Ties the node to the application's lifecycle. It stops the node in the correct shutdown phase when the context
  * closes, closes the context when an operator drains the node, and marks the application as not live if the node
- * terminates unexpectedly, or exits its process on request.
+ * terminates unexpectedly. It then exits the process, unless that is turned off.
  */
 final class NodeLifecycle implements SmartLifecycle, ApplicationListener<ApplicationEvent>, Ordered, DisposableBean {
     private static final Logger LOG = OneLineLogger.of(NodeLifecycle.class);
@@ -39,7 +41,7 @@ final class NodeLifecycle implements SmartLifecycle, ApplicationListener<Applica
     static final String EXIT_WHEN_STOPPED = "spring.muster.exit-when-stopped";
 
     private final Node node;
-    private final boolean exitsWhenStopped;
+    private final @Nullable Boolean exitsWhenStopped;
     private final ConfigurableApplicationContext context;
     private final Pages pages;
     private final CompletableFuture<Void> nodeMayStop = new CompletableFuture<>();
@@ -50,7 +52,7 @@ final class NodeLifecycle implements SmartLifecycle, ApplicationListener<Applica
         this.context = context;
         this.exitsWhenStopped = Binder.get(context.getEnvironment())
                 .bind(EXIT_WHEN_STOPPED, Boolean.class)
-                .orElse(false);
+                .orElse(null);
         this.pages = node.pages();
         node.closeFirst(this::closeApplicationIfDraining);
         // Use a dedicated thread, because event listeners may block or exit the process.
@@ -79,11 +81,19 @@ final class NodeLifecycle implements SmartLifecycle, ApplicationListener<Applica
             try {
                 AvailabilityChangeEvent.publish(context, node, LivenessState.BROKEN);
             } finally {
-                if (exitsWhenStopped) {
+                if (exitsWhenStopped != null ? exitsWhenStopped : !wasStoppedByApplication()) {
                     System.exit(ProcessTerminator.EXIT_CODE_STOPPED); // Spring's shutdown hook closes the context.
                 }
             }
         }
+    }
+
+    private boolean wasStoppedByApplication() {
+        return CoordinatedShutdown.get(node.system())
+                .getShutdownReason()
+                .map(reason -> reason.equals(CoordinatedShutdown.actorSystemTerminateReason())
+                        || reason.equals(CoordinatedShutdown.jvmExitReason()))
+                .orElse(true);
     }
 
     /**

@@ -41,10 +41,8 @@ public final class AcceptedRisks {
         for (Risk risk : risks.stream().distinct().toList()) {
             if (contains(risk)) {
                 LOG.info("Continuing because {} has [{}]: {}", KEY, risk.name(), risk.description());
-            } else if (risk.name().isEmpty()) {
-                refusals.add(risk.description());
             } else {
-                refusals.add(risk.description() + ". To accept that, add \"" + risk.name() + "\" to " + KEY);
+                refusals.add(describeWithAcceptance(risk));
             }
         }
         if (refusals.size() == 1) {
@@ -53,5 +51,11 @@ public final class AcceptedRisks {
             throw new IllegalStateException("this setup is unsafe for " + refusals.size() + " reasons:"
                     + refusals.stream().map(refusal -> "\n- " + refusal).collect(Collectors.joining()));
         }
+    }
+
+    static String describeWithAcceptance(Risk risk) {
+        return risk.name().isEmpty()
+                ? risk.description()
+                : risk.description() + ". To accept that, add \"" + risk.name() + "\" to " + KEY;
     }
 }

@@ -32,6 +32,9 @@ final class CassandraFailures {
                     .noneMatch(CassandraFailures::mayHaveBeenWritten);
         }
         ExecutionInfo attempts = failure instanceof DriverException driver ? driver.getExecutionInfo() : null;
+        if (attempts != null && attempts.getSpeculativeExecutionCount() > 0) {
+            return false; // The rejection of one execution ends the request while the other is still in flight.
+        }
         return !mayHaveBeenWritten(failure)
                 && (attempts == null
                         || attempts.getErrors().stream().noneMatch(error -> mayHaveBeenWritten(error.getValue())));

@@ -6,7 +6,7 @@ import com.datastax.oss.driver.api.core.cql.PreparedStatement;
 import com.datastax.oss.driver.api.core.cql.Row;
 import com.datastax.oss.driver.api.core.cql.Statement;
 import com.datastax.oss.driver.api.core.metadata.Node;
-import dev.muster.membership.risk.AcceptedRisks;
+import dev.muster.membership.risk.CurrentRisks;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.membership.threads.PerSystemExtensionId;
 import dev.muster.persistence.UnknownOutcomeException;
@@ -73,12 +73,7 @@ final class CassandraSession implements Extension {
         this.quorum = new QuorumMonitor(settings, events);
         this.restores = new RestoreDetector(settings.keyspace(), NodeThreads.of(system));
         this.sessions = new CassandraSessionManager(
-                settings,
-                executor,
-                NodeThreads.of(system),
-                quorum,
-                restores,
-                AcceptedRisks.of(system.settings().config()));
+                settings, executor, NodeThreads.of(system), quorum, restores, CurrentRisks.of(system));
         this.limiter = new RequestLimiter(MAX_REQUESTS, executor);
         StoreHealth.of(system).watch(this::fault);
         system.registerOnTermination(sessions::close);
@@ -317,6 +312,8 @@ final class CassandraSession implements Extension {
         return restores.describeLoss()
                 .map(description -> new StoreFault(StoreFault.Kind.DAMAGED, description))
                 .or(() -> sessions.describeCurrentFault()
-                        .map(description -> new StoreFault(StoreFault.Kind.UNAVAILABLE, description)));
+                        .map(description -> new StoreFault(StoreFault.Kind.UNAVAILABLE, description)))
+                .or(() -> sessions.describeTableFault()
+                        .map(description -> new StoreFault(StoreFault.Kind.DAMAGED, description)));
     }
 }

@@ -6,7 +6,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.retry.Backoff;
-import dev.muster.membership.risk.AcceptedRisks;
+import dev.muster.membership.risk.CurrentRisks;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.plugin.PluginFutures;
 import java.time.Duration;
@@ -35,6 +35,8 @@ final class CassandraSessionManager {
     /** How long an outage must last before a new session is tried. */
     private static final Duration RECONNECT_BACKOFF = Duration.ofSeconds(10);
 
+    private static final Duration RISK_CHECK_INTERVAL = Duration.ofMinutes(1);
+
     private static final Duration MAX_AGE = Duration.ofMinutes(30);
 
     /** How long a replaced session that still works may finish its paged reads, and the delay after a failed renewal. */
@@ -45,7 +47,7 @@ final class CassandraSessionManager {
     private final Executor executor;
     private final QuorumMonitor quorum;
     private final RestoreDetector restores;
-    private final AcceptedRisks acceptedRisks;
+    private final CurrentRisks risks;
     private final CassandraLogins logins = new CassandraLogins();
 
     /**
@@ -63,6 +65,11 @@ final class CassandraSessionManager {
 
     private volatile long renewAtNanos = System.nanoTime() + MAX_AGE.toNanos();
 
+    private volatile long checkRisksAtNanos = System.nanoTime() + RISK_CHECK_INTERVAL.toNanos();
+
+    /** The option of a table that deletes or hides stored data, if the last check has found one. */
+    private volatile @Nullable String tableFault;
+
     /** Whether a new session has been tried during the current outage. */
     private volatile boolean isOutageConfirmed;
 
@@ -76,8 +83,8 @@ final class CassandraSessionManager {
             NodeThreads threads,
             QuorumMonitor quorum,
             RestoreDetector restores,
-            AcceptedRisks acceptedRisks) {
-        this.acceptedRisks = acceptedRisks;
+            CurrentRisks risks) {
+        this.risks = risks;
         this.restores = restores;
         this.threads = threads;
         this.settings = settings;
@@ -120,6 +127,10 @@ final class CassandraSessionManager {
                         "No Cassandra server responds at " + DriverSettings.contactPoints(settings.driver()) + ".");
     }
 
+    Optional<String> describeTableFault() {
+        return Optional.ofNullable(tableFault);
+    }
+
     void close() {
         CompletableFuture<OpenSession> last;
         synchronized (this) {
@@ -147,12 +158,24 @@ final class CassandraSessionManager {
                 .thenAccept(found -> found.ifPresent(replication -> replication
                         .findWarnings(settings, KeyspaceReplication.countServersByDatacenter(open.session()))
                         .forEach(warning -> LOG.warn("{}", warning))));
-        CompletableFuture<?> unusedCheck = CassandraRisks.find(
-                        open.session(), settings, open.storeIdentity().version())
-                .thenAccept(risks -> risks.stream()
-                        .filter(risk -> !acceptedRisks.contains(risk))
-                        .forEach(risk -> LOG.warn("The store is unsafe: {}", risk.description())));
+        CompletableFuture<?> unusedCheck = checkRisks(open);
         return open;
+    }
+
+    /** Repeats the checks that write nothing, because tables are altered and servers join or return. */
+    CompletableFuture<?> checkRisks(OpenSession open) {
+        checkRisksAtNanos = System.nanoTime() + RISK_CHECK_INTERVAL.toNanos();
+        return CompletableFuture.allOf(
+                CassandraRisks.findInReplication(open.session(), settings)
+                        .thenAccept(found -> risks.report("Cassandra's replication", found)),
+                CassandraRisks.findInServers(open.session(), settings)
+                        .thenAccept(found -> risks.report("Cassandra's servers", found)),
+                CassandraRisks.findInTables(open.session(), settings.keyspace())
+                        .thenAccept(found -> tableFault = risks.report("Cassandra's tables", found).stream()
+                                .filter(CassandraRisks::isDamaging)
+                                .map(risk -> "The store is unsafe: " + risk.description() + ".")
+                                .findFirst()
+                                .orElse(null)));
     }
 
     private void scheduleHealthCheck() {
@@ -178,6 +201,9 @@ final class CassandraSessionManager {
         if (quorum.describeCurrentOutage().isEmpty()) {
             openingFault = null;
             isOutageConfirmed = false;
+            if (System.nanoTime() - checkRisksAtNanos >= 0) {
+                CompletableFuture<?> unused = checkRisks(session);
+            }
             return renewIfOld(session, System.nanoTime());
         }
         boolean needsConfirmation = quorum.isRefused() && !isOutageConfirmed;

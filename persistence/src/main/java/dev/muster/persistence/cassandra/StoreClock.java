@@ -147,6 +147,10 @@ final class StoreClock implements AsyncClock, Extension {
                     skewMillis > 0 ? "ahead of" : "behind");
         }
         isSkewReported = isSkewed;
+        if (isSkewed) { // A node that is not ready may get no traffic, and must still notice a corrected clock.
+            CompletableFuture<?> unused =
+                    local.completeAfter(Duration.ofNanos(REFRESH_NANOS)).thenRun(this::millis);
+        }
         return true;
     }
 

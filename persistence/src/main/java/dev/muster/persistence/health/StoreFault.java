@@ -13,7 +13,10 @@ public record StoreFault(Kind kind, String sentence) {
         LOCKED,
         /** The disk is full. */
         FULL,
-        /** Stored data is unreadable, or acknowledged writes are missing. Lasts until the node is restarted. */
+        /**
+         * Stored data is unreadable, or acknowledged writes are missing, which lasts until the node is restarted. Also
+         * reported while an option of a Cassandra table deletes or hides data.
+         */
         DAMAGED,
         /** The store is unreachable or rejects requests. */
         UNAVAILABLE

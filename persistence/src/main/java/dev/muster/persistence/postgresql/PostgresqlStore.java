@@ -1,6 +1,7 @@
 package dev.muster.persistence.postgresql;
 
 import dev.muster.membership.record.Witness;
+import dev.muster.membership.risk.CurrentRisks;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.health.JournalMetrics;
 import dev.muster.persistence.health.StoreHealth;
@@ -49,6 +50,7 @@ public final class PostgresqlStore extends DatabaseStore {
         this.changeLog = new PostgresqlChangeLog(system, context);
         this.views = PostgresqlViewStore.beside(database, NodeThreads.of(system));
         context.log().start();
+        database.onRisks(risks -> CurrentRisks.of(system).report(database, risks));
         StoreHealth.of(system).watch(database::fault);
         StoreHealth.of(system).watch(context.log().stalls()::fault);
     }

@@ -28,6 +28,16 @@ final class FileMarkers {
         return marker;
     }
 
+    /**
+     * Makes the transaction write this many bytes without leaving a row. With {@code secure_delete}, SQLite also writes
+     * the pages that it has freed again.
+     */
+    static int insertAndDelete(JournalConnection db, int bytes) throws SQLException {
+        db.execute(CREATE_TABLE);
+        db.update("INSERT INTO mark (text) VALUES (zeroblob(?))", bytes);
+        return db.update("DELETE FROM mark WHERE number = last_insert_rowid()");
+    }
+
     static boolean contains(JournalConnection db, String marker) throws SQLException {
         return db.queryLong("SELECT count(*) FROM mark WHERE text = ?", marker) > 0;
     }

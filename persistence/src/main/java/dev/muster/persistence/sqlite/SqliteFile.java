@@ -4,17 +4,23 @@ import dev.muster.membership.record.Witness;
 import dev.muster.membership.risk.Risk;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.ActorSystem;
+import org.sqlite.SQLiteConfig;
 
 /** Startup checks and cluster record access for the SQLite store. A node calls these methods while it starts. */
 public final class SqliteFile {
     static final Duration BUSY_TIMEOUT = Duration.ofSeconds(3);
+
+    /** The first version without the WAL-reset bug; see https://sqlite.org/wal.html#walresetbug. */
+    private static final int[] MIN_VERSION = {3, 51, 3};
 
     private SqliteFile() {}
 
@@ -56,12 +62,13 @@ public final class SqliteFile {
     }
 
     /**
-     * Returns what is unsafe about the settings, and about the file, which must exist.
+     * Returns what is unsafe about the driver, the settings and the file, which must exist.
      *
-     * @throws IllegalStateException if the file's permissions cannot be read
+     * @throws IllegalStateException if the driver's version or the file's permissions cannot be read
      */
     public static List<Risk> findRisks(SqliteSettings settings) {
         List<Risk> risks = new ArrayList<>();
+        findRiskOfVersion(readVersion(settings.file())).ifPresent(risks::add);
         if (settings.synchronous() != SqliteSettings.Synchronous.FULL) {
             risks.add(new Risk(
                     "unflushed-writes",
@@ -79,6 +86,33 @@ public final class SqliteFile {
             throw new IllegalStateException("cannot read the permissions of " + settings.file(), unreadable);
         }
         return risks;
+    }
+
+    /** The application's dependency management chooses the driver, and with it the version of SQLite. */
+    private static String readVersion(Path file) {
+        try (Connection connection = SqliteConnections.open(file, ":memory:", new SQLiteConfig())) {
+            return connection.getMetaData().getDatabaseProductVersion();
+        } catch (SQLException unreadable) {
+            throw new IllegalStateException(
+                    "cannot read the version of SQLite: " + unreadable.getMessage(), unreadable);
+        }
+    }
+
+    static Optional<Risk> findRiskOfVersion(String version) {
+        boolean isSafe = version.matches("\\d{1,9}(\\.\\d{1,9})+")
+                && Arrays.compare(
+                                Arrays.stream(version.split("\\.", -1))
+                                        .mapToInt(Integer::parseInt)
+                                        .toArray(),
+                                MIN_VERSION)
+                        >= 0;
+        return isSafe
+                ? Optional.empty()
+                : Optional.of(new Risk(
+                        "outdated-sqlite",
+                        "the driver contains SQLite " + version + ", which can corrupt a journal that several"
+                                + " processes share; use org.xerial:sqlite-jdbc 3.51.3.0 or later. Spring Boot selects"
+                                + " the version, so there set the build property sqlite-jdbc.version"));
     }
 
     private static void requireNotRetired(Path file, JournalConnection db) throws SQLException {

@@ -25,13 +25,16 @@ import org.slf4j.Logger;
  * transaction uses a new connection unless the failure was a lock that prevented this one from starting.
  *
  * <p>While another process holds the write lock, each task waits for at most the busy timeout, measured from when it
- * was queued. While there is a fault, the thread tries a write every second, so that a node recovers even if the fault
+ * was queued. While there is a fault, the thread makes a trial write every second, so that a node recovers even if the fault
  * has stopped all traffic to it.
  */
 final class SqliteWriter implements AutoCloseable {
     private static final Logger LOG = OneLineLogger.of(SqliteWriter.class);
     private static final WriteTask<?> SHUTDOWN = new WriteTask<>(db -> "closed");
-    private static final Duration PROBE_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration TRIAL_INTERVAL = Duration.ofSeconds(1);
+
+    /** Far more than the few pages that a failed write leaves free at the end of the write-ahead log. */
+    static final int TRIAL_BYTES = 1 << 20;
     /**
      * The delay before retrying a transaction that hit a lock after it had started. Each such attempt costs a new
      * connection.
@@ -49,6 +52,9 @@ final class SqliteWriter implements AutoCloseable {
     private boolean isClosed;
     /** The write connection, or null until the next transaction opens one. Accessed only by the writer thread. */
     private @Nullable JournalConnection connection;
+
+    /** When a trial write may next interrupt the tasks. Accessed only by the writer thread. */
+    private long nextTrialNanos = System.nanoTime();
 
     SqliteWriter(SqliteSettings settings, PinnedFile file, SqliteFaultTracker faultTracker, NodeThreads threads) {
         this.settings = settings;
@@ -98,28 +104,40 @@ final class SqliteWriter implements AutoCloseable {
         List<WriteTask<?>> batch = new ArrayList<>();
         boolean isShuttingDown = false;
         while (!isShuttingDown) {
-            batch.add(awaitNextTask());
-            queue.drainTo(batch, settings.batchWrites() - 1);
-            isShuttingDown = batch.remove(SHUTDOWN);
-            while (!batch.isEmpty()) {
-                commitBatch(batch);
+            WriteTask<?> first = pollTask();
+            if (first != null) {
+                batch.add(first);
+                queue.drainTo(batch, settings.batchWrites() - 1);
+                isShuttingDown = batch.remove(SHUTDOWN);
+                commitAll(batch, false);
+                if (!isShuttingDown && faultTracker.needsTrial() && System.nanoTime() - nextTrialNanos >= 0) {
+                    runTrialWrite();
+                }
+            } else if (faultTracker.hasTransientFault()) {
+                runTrialWrite();
+            } else {
+                runIdleChecks();
             }
         }
         discardConnection();
     }
 
-    /**
-     * Waits for the next task. During a transient fault, returns a no-op probe write if no task arrives within the
-     * probe interval.
-     */
-    private WriteTask<?> awaitNextTask() {
+    /** The trial has its own transaction, so that it cannot fail a smaller write for which there is room. */
+    private void runTrialWrite() {
+        commitAll(new ArrayList<>(List.of(new WriteTask<>(db -> FileMarkers.insertAndDelete(db, TRIAL_BYTES)))), true);
+        nextTrialNanos = System.nanoTime() + TRIAL_INTERVAL.toNanos();
+    }
+
+    private void commitAll(List<WriteTask<?>> batch, boolean isTrial) {
+        while (!batch.isEmpty()) {
+            commitBatch(batch, isTrial);
+        }
+    }
+
+    /** Returns the next task, or null if none arrives within the trial interval. */
+    private @Nullable WriteTask<?> pollTask() {
         try {
-            WriteTask<?> queued = queue.poll(PROBE_INTERVAL.toNanos(), TimeUnit.NANOSECONDS);
-            while (queued == null && !faultTracker.hasTransientFault()) {
-                runIdleChecks();
-                queued = queue.poll(PROBE_INTERVAL.toNanos(), TimeUnit.NANOSECONDS);
-            }
-            return queued == null ? new WriteTask<>(db -> db.update("UPDATE store SET identity = identity")) : queued;
+            return queue.poll(TRIAL_INTERVAL.toNanos(), TimeUnit.NANOSECONDS);
         } catch (InterruptedException interrupted) {
             throw new AssertionError("The SQLite writer thread must not be interrupted", interrupted);
         }
@@ -146,7 +164,7 @@ final class SqliteWriter implements AutoCloseable {
     /** Commits a batch and removes the finished tasks from it. The remaining tasks must be retried. */
     // After any failure, the callers must be notified and the thread must keep running.
     @SuppressWarnings("CatchingUnchecked")
-    private void commitBatch(List<WriteTask<?>> batch) {
+    private void commitBatch(List<WriteTask<?>> batch, boolean isTrial) {
         boolean hasBegun = false;
         try {
             JournalConnection db = getOrOpenConnection();
@@ -174,7 +192,7 @@ final class SqliteWriter implements AutoCloseable {
             batch.clear();
             return;
         }
-        if (faultTracker.recordSuccessAndCheckIfFaultCleared()) {
+        if (faultTracker.recordSuccessAndCheckIfFaultCleared(isTrial)) {
             LOG.info("The journal [{}] accepts writes again", settings.file());
         }
         batch.forEach(WriteTask::complete);
@@ -188,6 +206,7 @@ final class SqliteWriter implements AutoCloseable {
      */
     private void failUnretryableTasks(List<WriteTask<?>> batch, SQLException cause) {
         if (faultTracker.recordFailureAndCheckIfKindChanged(cause)) {
+            nextTrialNanos = System.nanoTime() + TRIAL_INTERVAL.toNanos();
             LOG.warn(
                     "Failed to commit a transaction to the journal [{}]; it contained {} writes",
                     settings.file(),

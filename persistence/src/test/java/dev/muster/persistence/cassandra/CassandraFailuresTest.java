@@ -6,7 +6,9 @@ import com.datastax.oss.driver.api.core.AllNodesFailedException;
 import com.datastax.oss.driver.api.core.ConsistencyLevel;
 import com.datastax.oss.driver.api.core.NodeUnavailableException;
 import com.datastax.oss.driver.api.core.connection.ClosedConnectionException;
+import com.datastax.oss.driver.api.core.cql.ExecutionInfo;
 import com.datastax.oss.driver.api.core.metadata.Node;
+import com.datastax.oss.driver.api.core.servererrors.InvalidQueryException;
 import com.datastax.oss.driver.api.core.servererrors.UnavailableException;
 import java.lang.reflect.Proxy;
 import java.util.List;
@@ -38,6 +40,21 @@ class CassandraFailuresTest {
     void a_write_may_have_been_applied_if_any_attempt_lost_its_connection() {
         assertThat(CassandraFailures.isDefinitelyNotWritten(allNodesFailed(new ClosedConnectionException("closed"))))
                 .isFalse();
+    }
+
+    @Test
+    void a_rejected_write_may_have_been_applied_only_if_it_had_a_speculative_execution() {
+        assertThat(CassandraFailures.isDefinitelyNotWritten(rejection(0))).isTrue();
+        assertThat(CassandraFailures.isDefinitelyNotWritten(rejection(1))).isFalse();
+    }
+
+    private static InvalidQueryException rejection(int speculativeExecutions) {
+        InvalidQueryException rejection = new InvalidQueryException(NODE, "a guardrail");
+        rejection.setExecutionInfo((ExecutionInfo) Proxy.newProxyInstance(
+                ExecutionInfo.class.getClassLoader(),
+                new Class<?>[] {ExecutionInfo.class},
+                (info, method, values) -> method.getName().equals("getErrors") ? List.of() : speculativeExecutions));
+        return rejection;
     }
 
     private static AllNodesFailedException allNodesFailed(Throwable error) {

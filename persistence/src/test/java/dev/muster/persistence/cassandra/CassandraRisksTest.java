@@ -24,18 +24,9 @@ class CassandraRisksTest {
 
     @Test
     void the_same_server_at_another_address_has_a_periodic_commit_log_and_a_single_replica() {
-        Config config = config("here");
-        // Only the check sees this name. The session stays on loopback.
-        CassandraSettings remote = CassandraSettings.from(ConfigFactory.parseString(DriverSettings.CONTACT_POINTS
-                        + " = [\"db.invalid:9042\"], muster.persistence.cassandra.schema = required")
-                .withFallback(config));
-
-        try (CqlSession session = open(config)) {
-            assertThat(CassandraRisks.find(session, remote, CassandraSchema.VERSION)
-                            .join())
-                    .map(Risk::name)
-                    .containsExactly("single-replica", "periodic-commit-log");
-        }
+        assertThat(TestCassandra.findRisksBeyondLoopback(config("here")))
+                .map(Risk::name)
+                .containsExactly("single-replica", "periodic-commit-log");
     }
 
     @Test

@@ -14,7 +14,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValueFactory;
 import dev.muster.cassandra.CassandraProxy;
-import dev.muster.membership.risk.AcceptedRisks;
+import dev.muster.membership.risk.CurrentRisks;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.health.StoreFault;
 import dev.muster.persistence.health.StoreHealth;
@@ -126,7 +126,7 @@ class CassandraSessionManagerTest {
                 warnings.add(event.getFormattedMessage());
             }
         };
-        Logger logger = (Logger) LoggerFactory.getLogger(CassandraSessionManager.class);
+        Logger logger = (Logger) LoggerFactory.getLogger(CurrentRisks.class);
         appender.start();
         logger.addAppender(appender);
         logger.setLevel(Level.WARN);
@@ -144,16 +144,7 @@ class CassandraSessionManagerTest {
 
     @Test
     void an_old_session_is_replaced_and_can_finish_its_reads() {
-        CassandraSettings settings = CassandraSettings.from(system.settings().config());
-        NodeThreads threads = NodeThreads.of(system);
-        CassandraSessionManager sessions = new CassandraSessionManager(
-                settings,
-                system.dispatcher(),
-                threads,
-                new QuorumMonitor(settings, CassandraSession.of(system).events()),
-                new RestoreDetector(KEYSPACE, threads),
-                AcceptedRisks.of(system.settings().config()));
-        system.registerOnTermination(sessions::close);
+        CassandraSessionManager sessions = newSessionManager();
         OpenSession old = sessions.getOrOpen().join();
 
         sessions.renewIfOld(old, System.nanoTime() + Duration.ofHours(1).toNanos())
@@ -163,6 +154,39 @@ class CassandraSessionManagerTest {
         assertThat(old.prepare(QUERY)).succeedsWithin(PATIENCE);
         sessions.close();
         await().atMost(PATIENCE).until(old.session()::isClosed);
+    }
+
+    @Test
+    void a_time_to_live_that_is_set_beside_a_running_node_is_a_fault_until_it_is_removed() {
+        CassandraSessionManager sessions = newSessionManager();
+        OpenSession session = sessions.getOrOpen().join();
+
+        execute("ALTER TABLE kept.event WITH default_time_to_live = 3600");
+        try {
+            await().atMost(PATIENCE).untilAsserted(() -> {
+                sessions.checkRisks(session).join();
+                assertThat(sessions.describeTableFault()).get().asString().contains("default_time_to_live");
+            });
+        } finally {
+            execute("ALTER TABLE kept.event WITH default_time_to_live = 0");
+        }
+
+        sessions.checkRisks(session).join();
+        assertThat(sessions.describeTableFault()).isEmpty();
+    }
+
+    private CassandraSessionManager newSessionManager() {
+        CassandraSettings settings = CassandraSettings.from(system.settings().config());
+        NodeThreads threads = NodeThreads.of(system);
+        CassandraSessionManager sessions = new CassandraSessionManager(
+                settings,
+                system.dispatcher(),
+                threads,
+                new QuorumMonitor(settings, CassandraSession.of(system).events()),
+                new RestoreDetector(KEYSPACE, threads),
+                CurrentRisks.of(system));
+        system.registerOnTermination(sessions::close);
+        return sessions;
     }
 
     private void moveServer() throws IOException {

@@ -9,6 +9,7 @@ import com.typesafe.config.ConfigValueFactory;
 import dev.muster.cassandra.CassandraServer;
 import dev.muster.cassandra.PreviousSchema;
 import dev.muster.cassandra.SharedCassandraServer;
+import dev.muster.membership.risk.Risk;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -64,6 +65,17 @@ public final class TestCassandra {
             }
         });
         return config;
+    }
+
+    /** Returns the risks that a node would find if its only server were on another machine. */
+    public static List<Risk> findRisksBeyondLoopback(Config config) {
+        // Only the check sees this name. The session stays on loopback.
+        CassandraSettings remote = CassandraSettings.from(ConfigFactory.parseString(DriverSettings.CONTACT_POINTS
+                        + " = [\"db.invalid:9042\"], muster.persistence.cassandra.schema = required")
+                .withFallback(config));
+        try (CqlSession session = connect(config)) {
+            return CassandraRisks.find(session, remote, CassandraSchema.VERSION).join();
+        }
     }
 
     public static CqlSession connect(Config config) {

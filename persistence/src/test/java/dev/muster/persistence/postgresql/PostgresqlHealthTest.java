@@ -109,6 +109,26 @@ class PostgresqlHealthTest {
 
     @Test
     @Tag("slow")
+    void a_full_disk_is_a_fault_until_a_large_probe_succeeds_although_small_writes_fit() {
+        sql(url, """
+                CREATE FUNCTION fill() RETURNS trigger LANGUAGE plpgsql
+                AS $$ BEGIN RAISE 'no space' USING ERRCODE = 'disk_full'; END $$;
+                CREATE TRIGGER fill BEFORE INSERT ON muster.event FOR EACH ROW WHEN (length(NEW.body) > 4000) EXECUTE FUNCTION fill()""");
+
+        failureOf(node.append(journal, 2, "x".repeat(5000)));
+        get(node.append(node.own("A|2"), 1, "a"));
+
+        eventually().until(() -> node.fault().isPresent());
+        eventually()
+                .during(Duration.ofSeconds(3))
+                .failFast(() -> node.fault().isEmpty())
+                .until(() -> true);
+        sql(url, "DROP TRIGGER fill ON muster.event");
+        eventually().until(() -> node.fault().isEmpty());
+    }
+
+    @Test
+    @Tag("slow")
     void a_writer_without_a_connection_leaves_the_requests_to_the_other() {
         sql(url, "ALTER ROLE " + user + " CONNECTION LIMIT 0");
 

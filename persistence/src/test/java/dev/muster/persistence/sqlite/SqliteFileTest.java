@@ -155,6 +155,18 @@ class SqliteFileTest {
     }
 
     @Test
+    void a_version_with_the_wal_reset_bug_or_an_unknown_one_is_a_risk_that_names_the_remedy() {
+        assertThat(List.of("3.49.1", "3.51.2", "3.9.0", ""))
+                .allSatisfy(version -> assertThat(SqliteFile.findRiskOfVersion(version))
+                        .get()
+                        .asString()
+                        .contains("outdated-sqlite", "sqlite-jdbc.version"));
+        assertThat(List.of("3.51.3", "3.54.1", "3.100.0", "4.0.0"))
+                .allSatisfy(version ->
+                        assertThat(SqliteFile.findRiskOfVersion(version)).isEmpty());
+    }
+
+    @Test
     void a_directory_is_rejected() {
         assertRefused(folder, "is a directory");
     }

@@ -197,6 +197,38 @@ class SqliteWriterTest {
     }
 
     @Test
+    void only_a_trial_that_really_writes_ends_a_full_disk_even_while_other_commits_succeed() throws Exception {
+        Path log = Path.of(settings.file() + "-wal");
+        writer.start();
+        writer.submit(db -> entity(db, "before")).join();
+
+        CompletableFuture<Integer> full = writer.submit(db -> {
+            throw new SQLException("planted", null, SQLiteErrorCode.SQLITE_FULL.code);
+        });
+
+        assertThatThrownBy(full::join).hasRootCauseMessage("planted");
+        await().atMost(PATIENCE).until(() -> {
+            writer.submit(db -> 0).join();
+            return faultTracker.fault().isEmpty();
+        });
+        assertThat(Files.size(log)).isGreaterThan(SqliteWriter.TRIAL_BYTES);
+        assertThat(writer.submit(db -> db.queryLong("SELECT count(*) FROM mark"))
+                        .join())
+                .isZero();
+    }
+
+    @Test
+    void a_lock_does_not_let_an_ordinary_commit_end_an_earlier_full_disk() {
+        writer.start();
+        SqliteFaultTracker tracker = new SqliteFaultTracker();
+        tracker.recordFailureAndCheckIfKindChanged(new SQLException("", null, SQLiteErrorCode.SQLITE_FULL.code));
+        tracker.recordFailureAndCheckIfKindChanged(new SQLException("", null, SQLiteErrorCode.SQLITE_BUSY.code));
+
+        assertThat(tracker.recordSuccessAndCheckIfFaultCleared(false)).isFalse();
+        assertThat(tracker.recordSuccessAndCheckIfFaultCleared(true)).isTrue();
+    }
+
+    @Test
     void a_full_queue_rejects_a_write_immediately() {
         SqliteWriter small = new SqliteWriter(
                 settings.withQueueWrites(1), file, new SqliteFaultTracker(), NodeThreads.standalone("test"));

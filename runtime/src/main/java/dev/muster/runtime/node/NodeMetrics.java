@@ -9,6 +9,7 @@ import dev.muster.membership.Membership;
 import dev.muster.membership.MembershipHealth;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.PeerHealth;
+import dev.muster.membership.risk.CurrentRisks;
 import dev.muster.membership.wire.LaneCounters;
 import dev.muster.persistence.health.JournalMetrics;
 import dev.muster.persistence.health.StoreFault;
@@ -137,6 +138,10 @@ public final class NodeMetrics {
         node.readiness().checks().forEach(check -> passing.put(check, 1));
         node.readiness().faults().forEach(fault -> passing.put(fault.check(), 0));
         add("muster_ready", "1 while this readiness check passes, otherwise 0.", "check", passing);
+        add(
+                "muster_unsafe_setups",
+                "Unsafe setups that this running node has found and that are not accepted.",
+                CurrentRisks.of(node.system()).count());
         add(
                 "muster_downing_decisions_total",
                 "Decisions by this node to down members.",

@@ -3,11 +3,16 @@ package dev.muster.runtime.startup;
 import dev.muster.entities.foundation.threads.EntityThreads;
 import dev.muster.membership.Member;
 import dev.muster.membership.Membership;
+import dev.muster.membership.risk.AcceptedRisks;
+import dev.muster.membership.risk.Risk;
 import dev.muster.membership.threads.NodeThreads;
+import dev.muster.persistence.health.JournalMetrics;
 import dev.muster.persistence.health.StoreFault;
 import dev.muster.persistence.health.StoreHealth;
 import dev.muster.runtime.feature.NodeServices;
 import dev.muster.runtime.health.Readiness;
+import dev.muster.runtime.join.ClockCheck;
+import dev.muster.runtime.settings.NodeSettings;
 import dev.muster.runtime.shutdown.NodeShutdown;
 import dev.muster.runtime.store.NodeStore;
 import dev.muster.sharding.cluster.placement.StoreAccess;
@@ -56,6 +61,15 @@ final class ReadinessChecks {
                         : Optional.of("this node has not yet received all replicated data from the other members"));
         if (node.hasStore()) {
             readiness.requireInline("journal-writable", () -> checkJournalWritable(system));
+            if (node.settings().storage().store() == NodeSettings.Storage.Store.CASSANDRA) {
+                AcceptedRisks accepted = AcceptedRisks.of(system.settings().config());
+                readiness.requireInline(
+                        "clock",
+                        () -> ClockCheck.findRiskOfDrift(
+                                        JournalMetrics.of(system).clockSkew())
+                                .filter(risk -> !accepted.contains(risk))
+                                .map(Risk::description));
+            }
         }
 
         readiness.requireInline(

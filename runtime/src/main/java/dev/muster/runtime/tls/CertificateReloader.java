@@ -2,9 +2,12 @@ package dev.muster.runtime.tls;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.marker.GuardedBy;
+import dev.muster.membership.risk.CurrentRisks;
+import dev.muster.membership.risk.Risk;
 import dev.muster.runtime.StartFailure;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.dispatch.Dispatchers;
 import org.jspecify.annotations.Nullable;
@@ -61,8 +64,19 @@ final class CertificateReloader {
                 .scheduleWithFixedDelay(
                         POLL_INTERVAL,
                         POLL_INTERVAL,
-                        () -> poll(Instant.now()),
+                        () -> {
+                            poll(Instant.now());
+                            CurrentRisks.of(system).report(this, findRisks());
+                        },
                         system.dispatchers().lookup(Dispatchers.DefaultBlockingDispatcherId()));
+    }
+
+    /** Returns a risk for as long as the files have a content that was rejected. */
+    synchronized List<Risk> findRisks() {
+        return isEvaluated && !lastContents.equals(stores.fileSnapshot())
+                ? List.of(Risk.unacceptable("the files of " + tls.role().prefix() + " have changed but cannot be used,"
+                        + " so the previous certificate is still presented, and a removed authority is still trusted"))
+                : List.of();
     }
 
     /** Returns the stores for new connections. */

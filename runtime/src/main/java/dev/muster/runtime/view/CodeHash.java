@@ -47,8 +47,14 @@ final class CodeHash {
 
     /** Hashes what the loaders of some classes can load. Code that cannot be read counts as new at every start. */
     static String of(Collection<Class<?>> classes) {
+        return of(classes, Runtime.version().toString());
+    }
+
+    /** The JDK counts too, because it brings the rules of time zones and locales. */
+    static String of(Collection<Class<?>> classes, String jdkVersion) {
         CodeHash hash = new CodeHash();
         try {
+            hash.add(jdkVersion, 0);
             hash.addEntriesOfJvm();
             for (Class<?> type : classes) {
                 hash.addOriginOf(type);
@@ -162,9 +168,11 @@ final class CodeHash {
         }
     }
 
+    /** A nested jar counts as a whole, because one without a manifest is not found otherwise. */
     private void addJar(JarFile jar) {
         jar.stream()
-                .filter(entry -> entry.getName().endsWith(".class"))
+                .filter(entry ->
+                        entry.getName().endsWith(".class") || entry.getName().endsWith(".jar"))
                 .forEach(entry -> add(entry.getName(), entry.getCrc()));
     }
 

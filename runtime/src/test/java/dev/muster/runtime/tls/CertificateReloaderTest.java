@@ -72,6 +72,19 @@ class CertificateReloaderTest {
     }
 
     @Test
+    void rejected_files_are_a_risk_until_they_are_repaired() throws Exception {
+        byte[] trusted = Files.readAllBytes(files.trustStore());
+
+        Files.write(files.trustStore(), new byte[0]);
+        lookOften(Instant.now());
+        assertThat(reloader.findRisks()).singleElement().asString().contains("still trusted");
+
+        Files.write(files.trustStore(), trusted);
+        lookOften(Instant.now());
+        assertThat(reloader.findRisks()).isEmpty();
+    }
+
+    @Test
     void a_file_that_is_still_being_copied_is_not_loaded() throws Exception {
         byte[] whole = authorities.keyStore("second");
 

@@ -39,6 +39,18 @@ class CodeHashTest {
         assertThat(hash(linkTo(classes("a")), jar("a"))).isEqualTo(hash(classes("a"), jar("a")));
     }
 
+    @Test
+    void changes_with_a_library_without_a_manifest_inside_a_spring_boot_jar() throws IOException {
+        String library = "BOOT-INF/lib/prices.jar";
+
+        assertThat(hash(classes("a"), jar(library, "a"))).isNotEqualTo(hash(classes("a"), jar(library, "b")));
+    }
+
+    @Test
+    void changes_with_the_jdk() {
+        assertThat(CodeHash.of(List.of(), "17.0.1+12")).isNotEqualTo(CodeHash.of(List.of(), "17.0.2+8"));
+    }
+
     private Path linkTo(Path classes) throws IOException {
         Path links = Files.createTempDirectory(directory, "links");
         Files.createSymbolicLink(links.resolve("app"), classes.resolve("app"));
@@ -53,9 +65,13 @@ class CodeHashTest {
     }
 
     private Path jar(String content) throws IOException {
+        return jar("org/other/Format.class", content);
+    }
+
+    private Path jar(String entry, String content) throws IOException {
         Path jar = Files.createTempFile(directory, "my library", ".jar");
         try (JarOutputStream out = new JarOutputStream(Files.newOutputStream(jar), new Manifest())) {
-            out.putNextEntry(new JarEntry("org/other/Format.class"));
+            out.putNextEntry(new JarEntry(entry));
             out.write(content.getBytes(StandardCharsets.UTF_8));
         }
         return jar;

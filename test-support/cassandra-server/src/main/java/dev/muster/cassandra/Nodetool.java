@@ -49,6 +49,12 @@ public final class Nodetool {
         invoke(STORAGE, "forceKeyspaceCompaction", false, keyspace, ALL_TABLES);
     }
 
+    /** Flushes a table and marks its files as an incremental repair would, which a single server cannot run. */
+    public void markRepaired(String keyspace, String table) {
+        flush(keyspace);
+        invoke(STORAGE, "mutateSSTableRepairedState", true, false, keyspace, List.of(table));
+    }
+
     public void snapshot(String keyspace, String name) {
         invoke(STORAGE, "takeSnapshot", name, Map.of(), new String[] {keyspace});
     }

@@ -60,10 +60,8 @@ final class CompletionMetadata {
             "spring.muster.exit-when-stopped",
             "type",
             PropertyType.BOOLEAN_FLAG.javaType(),
-            "defaultValue",
-            false,
             "description",
-            "Whether the process exits with code 4 when its node stops, for example because it was downed.");
+            "Whether the process exits with code 4 when its node stops. By default it does, unless the application has stopped the node.");
     private static final Map<String, Object> KEEP_ALIVE_PROPERTY = Map.of(
             "name",
             "spring.muster.sse.keep-alive",

@@ -15,12 +15,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.boot.availability.ApplicationAvailability;
+import org.springframework.boot.availability.LivenessState;
 
 @Tag("slow")
 @Tag("real-time")
 class ExitWhenStoppedTest {
     @ParameterizedTest
-    @CsvSource({"down, 4", "down-while-blocked, 4", "close, 0"})
+    @CsvSource({"down, 4", "down-while-blocked, 4", "close, 0", "close-node, 0"})
     void the_process_exits_with_code_4_only_if_its_node_has_stopped_by_itself(
             String ending, int code, @TempDir Path data) throws Exception {
         Path log = data.resolve("output");
@@ -47,8 +49,13 @@ class ExitWhenStoppedTest {
 
     static final class Application {
         public static void main(String[] arguments) {
-            RunningShop shop = RunningShop.start(Path.of(arguments[0]), "spring.muster.exit-when-stopped=true");
+            RunningShop shop = RunningShop.start(Path.of(arguments[0]));
             if (arguments[1].equals("close")) {
+                shop.close();
+            } else if (arguments[1].equals("close-node")) {
+                shop.node().close();
+                ApplicationAvailability availability = shop.context().getBean(ApplicationAvailability.class);
+                RunningShop.eventually(() -> availability.getLivenessState() == LivenessState.BROKEN);
                 shop.close();
             } else {
                 if (arguments[1].equals("down-while-blocked")) {

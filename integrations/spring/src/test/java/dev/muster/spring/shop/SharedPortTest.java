@@ -37,7 +37,8 @@ class SharedPortTest {
 
     @Test
     void the_application_port_has_no_endpoints_by_default_and_reports_a_downed_node_as_not_live() {
-        try (RunningShop shop = RunningShop.start(data, "management.endpoints.web.exposure.include=*")) {
+        try (RunningShop shop = RunningShop.start(
+                data, "management.endpoints.web.exposure.include=*", "spring.muster.exit-when-stopped=false")) {
             assertThat(status(shop.application("/metrics"))).isEqualTo(404);
             assertThat(status(shop.application("/console"))).isEqualTo(404);
             assertThat(status(shop.application("/actuator/health/liveness"))).isEqualTo(200);

@@ -92,6 +92,10 @@ public final class Connector {
         }
     }
 
+    static boolean hasSeveralHosts(String url) {
+        return SEVERAL_HOSTS.matcher(url).matches();
+    }
+
     private static Connection open(PostgresqlSettings settings, boolean usesCommitDefault) throws SQLException {
         DataSource dataSource = settings.dataSource();
         return dataSource == null

@@ -2,6 +2,7 @@ package dev.muster.persistence.postgresql.connection;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.marker.GuardedBy;
+import dev.muster.membership.risk.Risk;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.health.StoreFault;
 import dev.muster.persistence.postgresql.connection.SharedConnections.Use;
@@ -20,6 +21,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -69,6 +71,7 @@ public final class Database implements AutoCloseable {
     private final ExecutorService timer;
 
     private volatile boolean isClosed;
+    private volatile Consumer<List<Risk>> riskListener = risks -> {};
 
     @GuardedBy("this")
     private boolean isFaultLogged;
@@ -163,6 +166,15 @@ public final class Database implements AutoCloseable {
     /** Completes on one of the store's threads if the server turns out to have lost acknowledged writes. */
     public CompletionStage<StoreFault> whenWritesLost() {
         return writesLost.minimalCompletionStage();
+    }
+
+    /** Sets the listener that gets the server's current risks every few seconds, on one of the store's threads. */
+    public void onRisks(Consumer<List<Risk>> listener) {
+        riskListener = listener;
+    }
+
+    void reportRisks(List<Risk> risks) {
+        riskListener.accept(risks);
     }
 
     /** Runs a task that does not block after a delay. If the database is closed, runs {@code ifClosed} instead. */

@@ -14,6 +14,8 @@ import org.slf4j.Logger;
  * <p>A node sends a whole transaction at once. If only a part arrives, or the node does not take the result, the backend
  * waits for it and keeps its locks. None of the server's timeouts covers that state, so every node looks for such
  * backends and terminates them.
+ *
+ * <p>Each round also repeats the {@link ReplicationCheck}, because a failover manager can change the server's settings.
  */
 final class Housekeeping {
     private static final Logger LOG = OneLineLogger.of(Housekeeping.class);
@@ -64,7 +66,8 @@ final class Housekeeping {
             DELETE FROM muster.writer WHERE id = ANY (ARRAY(
                 SELECT id FROM muster.writer WHERE seen_at < now() - make_interval(days => ?)
                     AND seen_at < (SELECT seen_at FROM muster.writer ORDER BY seen_at DESC OFFSET ? LIMIT 1)
-                FOR UPDATE SKIP LOCKED))""";
+                    AND id <> %s
+                FOR UPDATE SKIP LOCKED))""".formatted(ReplicationCheck.PASSED_ID);
 
     /** Far more than the running nodes of a cluster use, which is at most 15 each. */
     private static final int MIN_KEPT_WRITERS = 10_000;
@@ -105,6 +108,8 @@ final class Housekeeping {
                         List.of((int) WriteCounter.ROW_RETENTION.toDays(), MIN_KEPT_WRITERS - 1),
                         row -> {});
             }
+            database.reportRisks(new ReplicationCheck(session::query, session.connection(), database.settings())
+                    .findRisk().stream().toList());
             terminateAbandonedBackends(
                     session::query, database.settings(), database.settings().timeout());
             reportHiddenLockHolders(session);

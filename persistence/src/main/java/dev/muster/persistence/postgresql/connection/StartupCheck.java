@@ -5,6 +5,7 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -16,7 +17,7 @@ public final class StartupCheck {
      *
      * @param identity chosen at random when the tables were created; a restored dump has the same
      * @param marker a random token that the check has written. Only the same database has it, and no earlier copy
-     * @param risks what is unsafe about the schema
+     * @param risks what is unsafe about the schema and the server
      */
     public record Result(String identity, String marker, List<Risk> risks) {}
 
@@ -56,7 +57,11 @@ public final class StartupCheck {
                 insert.setLong(1, marker);
                 insert.execute();
             }
-            return new Result(store.identity(), Long.toString(marker), upgradeAndFindRisks(connection, settings));
+            List<Risk> risks = new ArrayList<>(upgradeAndFindRisks(connection, settings));
+            new ReplicationCheck(new Transaction(connection, settings, false)::commit, connection, settings)
+                    .findRiskAtStart()
+                    .ifPresent(risks::add);
+            return new Result(store.identity(), Long.toString(marker), risks);
         }
     }
 

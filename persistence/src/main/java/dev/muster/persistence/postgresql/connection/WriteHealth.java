@@ -13,6 +13,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A fault makes the node unready, so one bad request or one locked row must not cause it. It may also stop all
  * traffic, so it must clear without any. A failure therefore starts a probe, which inserts a row into each table that
- * writes need and rolls back. The store has a fault for as long as the probe fails.
+ * writes need and rolls back. The store has a fault for as long as the probe fails. After a write has found the disk
+ * full, those rows are large enough to need new pages.
  *
  * <p>Some causes spare the probe, such as a dropped function or a disk with room for one more row. An operation that
  * keeps failing for different entities is therefore a fault too, until it succeeds or has not failed for a while. Reads
@@ -34,11 +36,14 @@ final class WriteHealth {
     private static final Duration STREAK_LIFETIME = Duration.ofSeconds(15);
     private static final int MIN_FAILED_SUBJECTS = 3;
 
+    /** A small row would fit into a page that a table already has. */
+    private static final int FULL_DISK_PROBE_BYTES = 64 << 10;
+
     private static final String PROBE = """
-            WITH e AS (INSERT INTO muster.entity (id, slice, epoch, owner) VALUES (?, 0, 0, 0) RETURNING key, id),
-                v AS (INSERT INTO muster.event (key, nr, is_event, body) SELECT key, 1, true, id FROM e),
-                s AS (INSERT INTO muster.state (id, epoch, owner, body) SELECT id, 0, 0, id FROM e),
-                n AS (INSERT INTO muster.snapshot (id, nr, stored_millis, body) SELECT id, 1, 0, id FROM e)
+            WITH e AS (INSERT INTO muster.entity (id, slice, epoch, owner) VALUES (?, 0, 0, 0) RETURNING key, id, ?::bytea AS body),
+                v AS (INSERT INTO muster.event (key, nr, is_event, body) SELECT key, 1, true, body FROM e),
+                s AS (INSERT INTO muster.state (id, epoch, owner, body) SELECT id, 0, 0, body FROM e),
+                n AS (INSERT INTO muster.snapshot (id, nr, stored_millis, body) SELECT id, 1, 0, body FROM e)
             INSERT INTO muster.pending (type, keys, nrs, slices) SELECT id, ARRAY[key], '{1}', '{0}' FROM e""";
 
     /** The failures of one operation since its last success. */
@@ -59,6 +64,9 @@ final class WriteHealth {
     private final Map<Object, String> lockedTables = new ConcurrentHashMap<>();
 
     private volatile @Nullable StoreFault probeFault;
+
+    /** Whether the disk has been full since the last large probe that succeeded. */
+    private volatile boolean mayBeFull;
 
     /** A locked table is a fault only once a request has failed because of it. */
     private volatile boolean hasTableLockTimeout;
@@ -88,7 +96,11 @@ final class WriteHealth {
 
     void onRejected(Request<?, ?> request, SQLException error) {
         if (SqlErrors.categoryOf(error) == SqlErrors.Category.SERVER) {
-            extendStreak(request, SqlErrors.toFault(database.settings(), error));
+            StoreFault fault = SqlErrors.toFault(database.settings(), error);
+            if (fault.kind() == StoreFault.Kind.FULL) {
+                mayBeFull = true;
+            }
+            extendStreak(request, fault);
         }
         requestProbe();
     }
@@ -142,7 +154,13 @@ final class WriteHealth {
         PostgresqlSettings settings = database.settings();
         try {
             PostgresqlSchema.requirePrivileges(session.connection(), settings.schema());
-            session.rehearse(PROBE, List.of(("$probe|" + RandomIds.next()).getBytes(UTF_8)));
+            boolean isLarge = mayBeFull;
+            byte[] body = new byte[isLarge ? FULL_DISK_PROBE_BYTES : 1];
+            ThreadLocalRandom.current().nextBytes(body); // The server would compress zeros.
+            session.rehearse(PROBE, List.of(("$probe|" + RandomIds.next()).getBytes(UTF_8), body));
+            if (isLarge) {
+                mayBeFull = false;
+            }
             hasTableLockTimeout = false;
             probeFault = findRemainingLock(session)
                     .map(lock -> toFault(StoreFault.Kind.LOCKED, lock))
