@@ -1,5 +1,6 @@
 package dev.muster.sharding;
 
+import dev.muster.membership.wire.InvalidInputException;
 import dev.muster.membership.wire.Unicode;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -24,7 +25,7 @@ public record FeedPosition(long epoch, long sequenceNr) {
      */
     public FeedPosition {
         if (sequenceNr < 0) {
-            throw new IllegalArgumentException("the sequence number must not be negative, was " + sequenceNr);
+            throw new InvalidInputException("the sequence number must not be negative, was " + sequenceNr);
         }
     }
 
@@ -36,7 +37,7 @@ public record FeedPosition(long epoch, long sequenceNr) {
     public static FeedPosition parse(String text) {
         Matcher parts = TEXT.matcher(text);
         if (!parts.matches()) {
-            throw new IllegalArgumentException(
+            throw new InvalidInputException(
                     "a position must look like 17 or 3fa9-17, was [" + Unicode.abbreviate(text, 40) + "]");
         }
         return new FeedPosition(

@@ -1,5 +1,6 @@
 package dev.muster.sharding;
 
+import dev.muster.membership.wire.InvalidInputException;
 import dev.muster.membership.marker.Internal;
 import dev.muster.membership.threads.CurrentContext;
 import dev.muster.membership.wire.Unicode;
@@ -190,7 +191,7 @@ public final class RequestContext {
         if (value == null) {
             throw new NullPointerException("the value of [" + key + "] in a request context must not be null");
         } else if (value.chars().anyMatch(next -> Character.isISOControl(next) || next == 0x2028 || next == 0x2029)) {
-            throw new IllegalArgumentException(
+            throw new InvalidInputException(
                     "the value of [" + key + "] in a request context must not contain control characters");
         }
         return Unicode.requireWellFormed("the value of a request context", value);

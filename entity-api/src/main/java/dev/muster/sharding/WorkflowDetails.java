@@ -1,5 +1,7 @@
 package dev.muster.sharding;
 
+import dev.muster.entityapi.spi.Redaction;
+import com.fasterxml.jackson.annotation.JsonValue;
 import java.time.Instant;
 import java.util.List;
 
@@ -46,9 +48,17 @@ public record WorkflowDetails(
      *
      * @param at when it last happened
      * @param step the step at which it happened; empty for the start and the end
-     * @param text a description for people, which may change between versions of Muster
+     * @param text a description for people, which may change between versions of Muster. Its JSON omits the reason of a failure
      * @param times how often it happened in a row
      */
     @Wire("Workflow.Event")
-    public record Event(Instant at, String step, String text, int times) {}
+    public record Event(Instant at, String step, String text, int times) {
+        /** An application's own Jackson mapper writes this instead. */
+        @JsonValue
+        Visible toVisible() {
+            return new Visible(at, step, Redaction.toVisibleText(text), times);
+        }
+
+        record Visible(Instant at, String step, String text, int times) {}
+    }
 }

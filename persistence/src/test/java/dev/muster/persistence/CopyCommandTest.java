@@ -305,6 +305,7 @@ class CopyCommandTest {
         assertThatThrownBy(() -> execute("jdbc:sqlite:" + file, "UPDATE entity SET epoch = epoch + 1"))
                 .hasMessageContaining("was copied to");
         run("--reactivate");
+        assertThat(count("jdbc:sqlite:" + file, "sqlite_master WHERE name = 'is_backup'")).isEqualTo(1);
         assertThat(SqliteFile.check(file)).isEqualTo(identity);
         assertThat(count("jdbc:sqlite:" + file, "event")).isEqualTo(events);
         execute("jdbc:sqlite:" + file, "UPDATE entity SET epoch = epoch + 1");

@@ -133,7 +133,7 @@ class ExposedReasonsTest {
 
     @Test
     void the_json_of_the_history_quotes_no_exception() throws IOException {
-        WorkflowDetails details = undoneBy(new Disguised("java.net.ConnectException: secret"))
+        WorkflowDetails details = undoneBy(new Disguised("Bank$Down: secret"))
                 .kit
                 .ask(Scripted.describeRun())
                 .reply();

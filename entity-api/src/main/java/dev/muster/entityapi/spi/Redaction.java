@@ -20,22 +20,29 @@ public final class Redaction {
 
     private static final Pattern EXCEPTION_CLASS = Pattern.compile("[a-z0-9]\\.[\\w$]*(Exception|Error)\\b");
 
+    private static final Pattern QUOTED_REASON = Pattern.compile("^((?:pass \\d+: )?+[^:]*): .*", Pattern.DOTALL);
+
     private Redaction() {}
 
     /** Returns a value of the same class that has only what outside callers may see. It does not look at nested values. */
     public static Object redact(Object value) {
         if (value instanceof WorkflowStatus status) {
             return new WorkflowStatus(status.phase(), status.step(), status.since(), status.reason());
-        } else if (value instanceof WorkflowDetails.Event event
-                && EXCEPTION_CLASS.matcher(event.text()).find()) {
-            return new WorkflowDetails.Event(event.at(), event.step(), "failed", event.times());
+        } else if (value instanceof WorkflowDetails.Event event) {
+            return new WorkflowDetails.Event(event.at(), event.step(), toVisibleText(event.text()), event.times());
         }
         return value;
     }
 
     /** Returns whether a class has annotations of Jackson that only make other mappers hide what {@link #redact} does. */
     public static boolean isMaskedForAllMappers(Class<?> type) {
-        return type == WorkflowStatus.class;
+        return type == WorkflowStatus.class || type == WorkflowDetails.Event.class;
+    }
+
+    /** Returns what happened according to an entry of a workflow's history, without the reason that follows a colon. */
+    public static String toVisibleText(String text) {
+        String happened = QUOTED_REASON.matcher(text).replaceFirst("$1");
+        return EXCEPTION_CLASS.matcher(happened).find() ? "failed" : happened;
     }
 
     /** Returns what outside callers may see of the detail of an undone workflow. */

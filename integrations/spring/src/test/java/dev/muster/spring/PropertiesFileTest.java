@@ -34,6 +34,8 @@ class PropertiesFileTest {
                 muster.roles[0]=web
                 muster.joinTimeout=PT1M
                 pekko.log-dead-letters-suspend-duration=7m
+                pekko.actor.serialization-bindings.[java.util.Currency]=java
+                pekko.stdout-loglevel=false
                 #---
                 spring.config.activate.on-profile=prod
                 muster.store=postgresql
@@ -52,6 +54,8 @@ class PropertiesFileTest {
             assertThat(config.getStringList("muster.roles")).containsExactly("web");
             assertThat(config.getString("pekko.log-dead-letters-suspend-duration"))
                     .isEqualTo("7m");
+            assertThat(config.getObject("pekko.actor.serialization-bindings")).containsKey("java.util.Currency");
+            assertThat(config.getString("pekko.stdout-loglevel")).isEqualTo("OFF");
         }
     }
 

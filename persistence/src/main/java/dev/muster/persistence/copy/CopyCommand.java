@@ -96,7 +96,7 @@ public final class CopyCommand {
             }
             journal.reactivate();
             return "Nodes can use [" + file
-                    + "] again. It lacks everything that was written to PostgreSQL after the copy.";
+                    + "] again after muster ctl restored. It lacks everything that was written to PostgreSQL after the copy.";
         } catch (SQLException failed) {
             throw LockedJournal.explain(file, failed);
         }

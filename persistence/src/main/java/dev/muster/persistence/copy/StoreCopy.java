@@ -1,5 +1,6 @@
 package dev.muster.persistence.copy;
 
+import dev.muster.persistence.postgresql.PostgresqlRestores;
 import dev.muster.persistence.postgresql.connection.PostgresqlSchema;
 import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
 import dev.muster.persistence.sqlite.LockedJournal;
@@ -89,6 +90,9 @@ final class StoreCopy {
         }
         String counts = new TableCopier(source.connection(), target, settings.schema()).copyAll();
         recordOrigin();
+        if (source.isUnrecordedBackup()) {
+            execute(PostgresqlRestores.MARK_AS_BACKUP);
+        }
         execute("ANALYZE " + dataTableList());
         source.retire(
                 "Its data was copied to " + settings + " (store " + store.identity()

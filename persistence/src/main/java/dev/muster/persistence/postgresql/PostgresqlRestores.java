@@ -18,6 +18,10 @@ import java.util.concurrent.CompletableFuture;
  * {@code pg_upgrade} keep both.
  */
 public final class PostgresqlRestores implements Restores {
+    /** Records an origin that no table has. */
+    public static final String MARK_AS_BACKUP =
+            "INSERT INTO muster.log_cursor VALUES ('origin', 0) ON CONFLICT (name) DO UPDATE SET position = 0";
+
     private static final String TABLE_ID = "'muster.store'::regclass::oid::bigint";
 
     /** The query sees only a row that existed before the statement. */
@@ -34,11 +38,12 @@ public final class PostgresqlRestores implements Restores {
         this.context = context;
     }
 
-    /** Removes the record of lost writes, which makes every other access fail. Blocks. */
+    /** Removes the record of lost writes, which makes every other access fail. Nodes refuse the store until {@link #markRecorded}. Blocks. */
     public static void acceptLoss(PostgresqlSettings settings) {
         try (Connection connection = Connector.open(settings);
                 Statement statement = connection.createStatement()) {
             PostgresqlSchema.open(connection, settings.schema(), false);
+            statement.execute(PostgresqlSchema.qualify(MARK_AS_BACKUP, settings.schema()));
             statement.execute(PostgresqlSchema.qualify("DELETE FROM muster.detected_loss", settings.schema()));
         } catch (SQLException unusable) {
             throw new IllegalStateException(SqlErrors.describe(settings, unusable), unusable);

@@ -123,11 +123,17 @@ public final class LockedJournal implements AutoCloseable {
         }
     }
 
-    /** Reverses {@link #retire}. */
+    /** Returns whether the file is a backup whose restore has not been recorded. */
+    public boolean isUnrecordedBackup() throws SQLException {
+        return !queryText(SqliteRestores.COUNT_MARKS).equals("0");
+    }
+
+    /** Reverses {@link #retire}. The file lacks the later writes, so it counts as a backup. */
     public void reactivate() throws SQLException {
         try (Statement statement = connection.createStatement()) {
             statement.execute("BEGIN");
             Retirement.dropTriggers(statement);
+            SqliteRestores.markAsBackup(statement);
             statement.execute("COMMIT");
         }
     }

@@ -9,6 +9,8 @@ import java.util.concurrent.CompletableFuture;
 
 /** Recognizes a backup or a rescued file by an empty table, which the command that made the file has added. */
 public final class SqliteRestores implements Restores {
+    static final String COUNT_MARKS = "SELECT count(*) FROM sqlite_master WHERE name = 'is_backup'";
+
     private final OpenJournalFile file;
 
     SqliteRestores(OpenJournalFile file) {
@@ -21,7 +23,7 @@ public final class SqliteRestores implements Restores {
 
     @Override
     public CompletableFuture<Boolean> isUnrecorded() {
-        return file.read(db -> db.queryLong("SELECT count(*) FROM sqlite_master WHERE name = 'is_backup'") > 0);
+        return file.read(db -> db.queryLong(COUNT_MARKS) > 0);
     }
 
     @Override

@@ -57,6 +57,9 @@ final class SqlTarget<V> implements ConsumerTarget<V> {
     /** The class of the SQL states for deadlocks and serialization failures. */
     private static final String TRANSACTION_ROLLBACK = "40";
 
+    /** The SQL state with which a {@link TransactionBridge} asks for a transaction for each event. */
+    private static final String ACTIVE_SQL_TRANSACTION = "25001";
+
     private static final Duration SINGLE_EVENT_PERIOD = Duration.ofMinutes(1);
     /** A single event can lose a conflict with the batch of another node. */
     private static final int MAX_CONFLICT_RETRIES = 10;
@@ -74,6 +77,7 @@ final class SqlTarget<V> implements ConsumerTarget<V> {
     private final Executor executor;
     private final ShareClaims claims;
     private volatile long batchingResumesNanos = System.nanoTime();
+    private volatile boolean startsOtherTransactions;
 
     @FunctionalInterface
     private interface TransactionBody<T> {
@@ -182,6 +186,9 @@ final class SqlTarget<V> implements ConsumerTarget<V> {
                     } else {
                         LOG.debug("Repeating a batch of the consumer [{}] event by event", batch.shareId(), failed);
                         isOneByOne = true;
+                        if (hasSqlState(failed, ACTIVE_SQL_TRANSACTION)) {
+                            startsOtherTransactions = true;
+                        }
                     }
                 }
             }
@@ -264,7 +271,7 @@ final class SqlTarget<V> implements ConsumerTarget<V> {
     }
 
     private boolean isBatching() {
-        return System.nanoTime() - batchingResumesNanos >= 0;
+        return !startsOtherTransactions && System.nanoTime() - batchingResumesNanos >= 0;
     }
 
     /** Spring and other libraries wrap the driver's exception. */

@@ -133,8 +133,12 @@ public record StartupPlan(
 
     /** Loads {@code application.conf} with the system properties on top, without resolving it. */
     public static Config loadApplicationConfig(Map<String, Object> builderSettings) {
-        PropertiesUse use =
-                builderSettings.containsKey(SPRING_READS_PROPERTIES_KEY) ? PropertiesUse.NONE : PropertiesUse.ALL;
+        return loadApplicationConfig(builderSettings, PropertiesUse.ALL);
+    }
+
+    /** Does the same, and reads {@code application.properties} as given if Spring Boot does not. */
+    public static Config loadApplicationConfig(Map<String, Object> builderSettings, PropertiesUse withoutSpring) {
+        PropertiesUse use = builderSettings.containsKey(SPRING_READS_PROPERTIES_KEY) ? PropertiesUse.NONE : withoutSpring;
         try {
             return splitContactPoints(ConfigFactory.defaultOverrides())
                     .withFallback(SettingsFiles.loadApplication(use));

@@ -1,5 +1,6 @@
 package dev.muster.runtime.view;
 
+import dev.muster.membership.wire.InvalidInputException;
 import dev.muster.runtime.View;
 import dev.muster.runtime.ViewPage;
 import dev.muster.runtime.ViewQuery;
@@ -201,7 +202,7 @@ record IndexedQuery<R>(
                 throw new IllegalArgumentException("a bound of the field [" + field.name() + "] must not be absent");
             }
             if (!KeyEncoding.isExactBound(encoded)) {
-                throw new IllegalArgumentException("a bound or prefix of the field [" + field.name()
+                throw new InvalidInputException("a bound or prefix of the field [" + field.name()
                         + "] must have at most " + KeyEncoding.MAX_TEXT_BYTES + " bytes");
             }
             return encoded;

@@ -1,5 +1,6 @@
 package dev.muster.runtime.view;
 
+import dev.muster.membership.wire.InvalidInputException;
 import dev.muster.persistence.view.ViewStore;
 import dev.muster.persistence.view.ViewStore.Answer;
 import dev.muster.persistence.view.ViewStore.Hit;
@@ -14,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 record PageRequest(QueryPlan plan, String token, List<Range> ranges, int size) {
     static PageRequest of(QueryPlan plan, String token, int size) {
         if (size < 1 || size > ViewQuery.MAX_PAGE_SIZE) {
-            throw new IllegalArgumentException(
+            throw new InvalidInputException(
                     "the size of a page must be between 1 and " + ViewQuery.MAX_PAGE_SIZE + ", was " + size);
         }
         return new PageRequest(plan, token, plan.rangesAfter(token), size);

@@ -1,5 +1,8 @@
 package dev.muster.spring.jdbc;
 
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+import java.util.Objects;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.runtime.consumer.TransactionBridge.Listener;
 import dev.muster.runtime.consumer.TransactionBridge.WriterCall;
@@ -21,10 +24,7 @@ import org.springframework.transaction.support.TransactionSynchronizationUtils;
  * Presents a consumer's transaction to Spring as the thread's current one while one event is written. JDBC clients and the
  * JDBC transaction manager then join it.
  *
- * <p>JPA's transaction manager cannot join a JDBC transaction. An application that may use it therefore gets only a bound
- * connection, which this class unbinds while any transaction manager runs a transaction of its own.
- *
- * <p>Such a transaction, or one with {@code REQUIRES_NEW}, uses another connection. It would not see the
+ * <p>A method with {@code REQUIRES_NEW} uses another connection. It would not see the
  * batch's earlier events, and could wait for their locks forever, so such an event gets a transaction to itself.
  */
 final class JoinedTransaction implements TransactionSynchronization {
@@ -36,15 +36,20 @@ final class JoinedTransaction implements TransactionSynchronization {
     private final DataSource dataSource;
     private final ConnectionHolder holder;
     private final boolean followsOtherEvents;
-    private final boolean mayUseJpa;
     private boolean wasSuspended;
 
-    JoinedTransaction(DataSource dataSource, Connection connection, boolean followsOtherEvents, boolean mayUseJpa) {
+    JoinedTransaction(DataSource dataSource, Connection connection, boolean followsOtherEvents) {
         this.dataSource = dataSource;
-        this.holder = new ConnectionHolder(connection, /* transactionActive= */ !mayUseJpa);
-        this.mayUseJpa = mayUseJpa;
+        this.holder = new ConnectionHolder(connection, /* transactionActive= */ true);
         this.followsOtherEvents = followsOtherEvents;
-        holder.setSynchronizedWithTransaction(true); // JPA refuses to start beside any other bound connection.
+        holder.setSynchronizedWithTransaction(true);
+    }
+
+    /** A routing data source may choose another database for the writer than it has for the consumer. */
+    static boolean canJoin(DataSource dataSource) {
+        return dataSource instanceof DelegatingDataSource wrapper && wrapper.getTargetDataSource() != null
+                ? canJoin(Objects.requireNonNull(wrapper.getTargetDataSource()))
+                : !(dataSource instanceof AbstractRoutingDataSource);
     }
 
     /** Runs the writer once. See {@link dev.muster.runtime.consumer.TransactionBridge#run}. */
@@ -127,16 +132,6 @@ final class JoinedTransaction implements TransactionSynchronization {
         wasSuspended = true;
         if (isSuspensionRefused()) {
             throw new IllegalTransactionStateException(REFUSAL);
-        }
-        if (mayUseJpa) { // Otherwise the JDBC transaction manager does this.
-            TransactionSynchronizationManager.unbindResource(dataSource);
-        }
-    }
-
-    @Override
-    public void resume() {
-        if (mayUseJpa) {
-            TransactionSynchronizationManager.bindResource(dataSource, holder);
         }
     }
 }

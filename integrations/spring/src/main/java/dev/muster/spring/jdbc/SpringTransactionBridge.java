@@ -6,7 +6,10 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
 
-/** Runs each event as a {@link JoinedTransaction} if the application has Spring JDBC, which is optional. */
+/**
+ * Runs each event as a {@link JoinedTransaction} if the application has Spring JDBC, which is optional. JPA cannot take part
+ * in a JDBC transaction, and misbehaves inside one, so an application that may use it gets none.
+ */
 public final class SpringTransactionBridge implements TransactionBridge {
     private static final boolean HAS_SPRING_JDBC = isPresent("org.springframework.jdbc.datasource.ConnectionHolder");
     private static final boolean HAS_SPRING_JPA = isPresent("org.springframework.orm.jpa.JpaTransactionManager");
@@ -18,8 +21,8 @@ public final class SpringTransactionBridge implements TransactionBridge {
     public @Nullable Listener run(
             DataSource dataSource, Connection connection, boolean followsOtherEvents, WriterCall call)
             throws Exception {
-        if (HAS_SPRING_JDBC) {
-            return new JoinedTransaction(dataSource, connection, followsOtherEvents, HAS_SPRING_JPA).run(call);
+        if (HAS_SPRING_JDBC && !HAS_SPRING_JPA && JoinedTransaction.canJoin(dataSource)) {
+            return new JoinedTransaction(dataSource, connection, followsOtherEvents).run(call);
         }
         call.run();
         return null;

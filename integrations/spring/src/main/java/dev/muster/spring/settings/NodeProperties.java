@@ -87,12 +87,18 @@ public final class NodeProperties {
                             ? environment.getProperty(name)
                             : null;
                     if (value != null && !value.isEmpty()) { // An empty block of YAML is an empty string.
-                        values.put(name.replaceAll("\\[([0-9]+)]", ".$1"), value);
+                        // YAML reads OFF as a boolean.
+                        values.put(toPath(name), name.endsWith("loglevel") && value.equals("false") ? "OFF" : value);
                     }
                 }
             }
         }
         return values;
+    }
+
+    /** Spring puts brackets around an index, and around a map's key that has dots or other special characters. */
+    private static String toPath(String name) {
+        return name.replaceAll("\\.?\\[([^]]+)]", ".\"$1\"");
     }
 
     private void registerSetting(String key, PropertyType type) {

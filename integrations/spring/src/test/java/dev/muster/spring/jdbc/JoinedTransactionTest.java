@@ -1,5 +1,8 @@
 package dev.muster.spring.jdbc;
 
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -138,20 +141,27 @@ class JoinedTransactionTest {
     }
 
     @Test
-    void beside_jpa_a_transaction_manager_uses_its_own_connection_and_clients_still_join() throws Exception {
-        try (Connection connection = database.getConnection()) {
-            connection.setAutoCommit(false);
+    void a_writer_chooses_the_database_of_a_routing_data_source() {
+        DriverManagerDataSource tenant = new DriverManagerDataSource(PostgresqlServer.shared().createDatabase());
+        new JdbcTemplate(tenant).execute("CREATE TABLE sales (n int)");
+        AtomicBoolean isWriting = new AtomicBoolean();
+        AbstractRoutingDataSource routing = new AbstractRoutingDataSource() {
+            @Override
+            protected Object determineCurrentLookupKey() {
+                return isWriting.get();
+            }
+        };
+        routing.setTargetDataSources(Map.of(false, database, true, tenant));
+        routing.afterPropertiesSet();
 
-            Listener listener = new JoinedTransaction(database, connection, false, /* mayUseJpa= */ true).run(() -> {
-                insert(1);
-                runIn(Propagation.REQUIRED, () -> insert(2));
-                insert(3);
-            });
-            connection.rollback();
+        consume(Sql.in(routing, (event, connection) -> {
+            isWriting.set(true);
+            new JdbcTemplate(routing).update("INSERT INTO sales VALUES (1)");
+            isWriting.set(false);
+        }));
 
-            assertThat(listener).isNotNull();
-        }
-        assertThat(sales()).containsExactly(2);
+        assertThat(sales()).isEmpty();
+        assertThat(new JdbcTemplate(tenant).queryForList("SELECT n FROM sales")).hasSize(3);
     }
 
     private void insertIgnoringFailureOfSecond(Propagation propagation, int number) {
