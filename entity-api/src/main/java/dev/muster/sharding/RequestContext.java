@@ -1,8 +1,8 @@
 package dev.muster.sharding;
 
-import dev.muster.membership.wire.InvalidInputException;
 import dev.muster.membership.marker.Internal;
 import dev.muster.membership.threads.CurrentContext;
+import dev.muster.membership.wire.InvalidInputException;
 import dev.muster.membership.wire.Unicode;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;

@@ -1,7 +1,7 @@
 package dev.muster.sharding;
 
-import dev.muster.entityapi.spi.Redaction;
 import com.fasterxml.jackson.annotation.JsonValue;
+import dev.muster.entityapi.spi.Redaction;
 import java.time.Instant;
 import java.util.List;
 

@@ -305,10 +305,21 @@ class CopyCommandTest {
         assertThatThrownBy(() -> execute("jdbc:sqlite:" + file, "UPDATE entity SET epoch = epoch + 1"))
                 .hasMessageContaining("was copied to");
         run("--reactivate");
-        assertThat(count("jdbc:sqlite:" + file, "sqlite_master WHERE name = 'is_backup'")).isEqualTo(1);
+        assertThat(count("jdbc:sqlite:" + file, "sqlite_master WHERE name = 'is_backup'"))
+                .isEqualTo(1);
         assertThat(SqliteFile.check(file)).isEqualTo(identity);
         assertThat(count("jdbc:sqlite:" + file, "event")).isEqualTo(events);
         execute("jdbc:sqlite:" + file, "UPDATE entity SET epoch = epoch + 1");
+    }
+
+    @Test
+    void the_copy_of_a_backup_is_still_a_backup() throws SQLException {
+        execute("jdbc:sqlite:" + file, "CREATE TABLE is_backup (unused INTEGER)");
+
+        copy();
+
+        assertThat(count(url, schema + ".log_cursor WHERE name = 'origin' AND position = 0"))
+                .isEqualTo(1);
     }
 
     @Test

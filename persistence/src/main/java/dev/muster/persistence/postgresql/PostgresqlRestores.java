@@ -22,6 +22,10 @@ public final class PostgresqlRestores implements Restores {
     public static final String MARK_AS_BACKUP =
             "INSERT INTO muster.log_cursor VALUES ('origin', 0) ON CONFLICT (name) DO UPDATE SET position = 0";
 
+    private static final String REPLACE_LOSS_BY_MARK = "WITH loss AS (DELETE FROM muster.detected_loss RETURNING 1)"
+            + " INSERT INTO muster.log_cursor SELECT 'origin', 0 FROM loss LIMIT 1"
+            + " ON CONFLICT (name) DO UPDATE SET position = 0";
+
     private static final String TABLE_ID = "'muster.store'::regclass::oid::bigint";
 
     /** The query sees only a row that existed before the statement. */
@@ -43,8 +47,7 @@ public final class PostgresqlRestores implements Restores {
         try (Connection connection = Connector.open(settings);
                 Statement statement = connection.createStatement()) {
             PostgresqlSchema.open(connection, settings.schema(), false);
-            statement.execute(PostgresqlSchema.qualify(MARK_AS_BACKUP, settings.schema()));
-            statement.execute(PostgresqlSchema.qualify("DELETE FROM muster.detected_loss", settings.schema()));
+            statement.execute(PostgresqlSchema.qualify(REPLACE_LOSS_BY_MARK, settings.schema()));
         } catch (SQLException unusable) {
             throw new IllegalStateException(SqlErrors.describe(settings, unusable), unusable);
         }

@@ -1,8 +1,8 @@
 package dev.muster.runtime.kit;
 
-import dev.muster.membership.settings.SettingsFiles.PropertiesUse;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import dev.muster.membership.settings.SettingsFiles.PropertiesUse;
 import dev.muster.runtime.config.SettingsReader;
 import dev.muster.runtime.startup.StartupPlan;
 import java.util.Map;
@@ -45,7 +45,8 @@ final class KitSettings {
     private Config merge(Map<String, Object> builderSettings) {
         Config application = applicationsBySpringUse.computeIfAbsent(
                 builderSettings.containsKey(StartupPlan.SPRING_READS_PROPERTIES_KEY),
-                unused -> StartupPlan.loadApplicationConfig(builderSettings, PropertiesUse.UNCONDITIONAL)); // No profile is active.
+                unused -> StartupPlan.loadApplicationConfig(
+                        builderSettings, PropertiesUse.UNCONDITIONAL)); // No profile is active.
         return reader.merge(SettingsReader.parseBuilder(builderSettings), application, Map.of())
                 .withOnlyPath("muster");
     }

@@ -138,7 +138,8 @@ public record StartupPlan(
 
     /** Does the same, and reads {@code application.properties} as given if Spring Boot does not. */
     public static Config loadApplicationConfig(Map<String, Object> builderSettings, PropertiesUse withoutSpring) {
-        PropertiesUse use = builderSettings.containsKey(SPRING_READS_PROPERTIES_KEY) ? PropertiesUse.NONE : withoutSpring;
+        PropertiesUse use =
+                builderSettings.containsKey(SPRING_READS_PROPERTIES_KEY) ? PropertiesUse.NONE : withoutSpring;
         try {
             return splitContactPoints(ConfigFactory.defaultOverrides())
                     .withFallback(SettingsFiles.loadApplication(use));

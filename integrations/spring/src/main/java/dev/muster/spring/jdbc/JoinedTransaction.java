@@ -1,8 +1,5 @@
 package dev.muster.spring.jdbc;
 
-import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
-import org.springframework.jdbc.datasource.DelegatingDataSource;
-import java.util.Objects;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.runtime.consumer.TransactionBridge.Listener;
 import dev.muster.runtime.consumer.TransactionBridge.WriterCall;
@@ -14,6 +11,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.DataSourceUtils;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -47,9 +46,8 @@ final class JoinedTransaction implements TransactionSynchronization {
 
     /** A routing data source may choose another database for the writer than it has for the consumer. */
     static boolean canJoin(DataSource dataSource) {
-        return dataSource instanceof DelegatingDataSource wrapper && wrapper.getTargetDataSource() != null
-                ? canJoin(Objects.requireNonNull(wrapper.getTargetDataSource()))
-                : !(dataSource instanceof AbstractRoutingDataSource);
+        DataSource target = dataSource instanceof DelegatingDataSource wrapper ? wrapper.getTargetDataSource() : null;
+        return target == null ? !(dataSource instanceof AbstractRoutingDataSource) : canJoin(target);
     }
 
     /** Runs the writer once. See {@link dev.muster.runtime.consumer.TransactionBridge#run}. */

@@ -1,8 +1,5 @@
 package dev.muster.spring.jdbc;
 
-import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -10,13 +7,13 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import dev.muster.postgresql.PostgresqlServer;
 import dev.muster.runtime.consumer.ConsumerKit;
 import dev.muster.runtime.consumer.Sql;
-import dev.muster.runtime.consumer.TransactionBridge.Listener;
 import dev.muster.sharding.EntityKit;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
-import java.sql.Connection;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntConsumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
@@ -27,6 +24,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -142,7 +140,8 @@ class JoinedTransactionTest {
 
     @Test
     void a_writer_chooses_the_database_of_a_routing_data_source() {
-        DriverManagerDataSource tenant = new DriverManagerDataSource(PostgresqlServer.shared().createDatabase());
+        DriverManagerDataSource tenant =
+                new DriverManagerDataSource(PostgresqlServer.shared().createDatabase());
         new JdbcTemplate(tenant).execute("CREATE TABLE sales (n int)");
         AtomicBoolean isWriting = new AtomicBoolean();
         AbstractRoutingDataSource routing = new AbstractRoutingDataSource() {
