@@ -98,7 +98,7 @@ public final class NodeProperties {
 
     /** Spring puts brackets around an index, and around a map's key that has dots or other special characters. */
     private static String toPath(String name) {
-        return name.replaceAll("\\.?\\[([^]]+)]", ".\"$1\"");
+        return name.replaceAll("\\[([0-9]+)]", ".$1").replaceAll("\\.?\\[([^]]+)]", ".\"$1\"");
     }
 
     private void registerSetting(String key, PropertyType type) {
