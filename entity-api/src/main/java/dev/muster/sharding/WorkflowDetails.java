@@ -53,6 +53,13 @@ public record WorkflowDetails(
      */
     @Wire("Workflow.Event")
     public record Event(Instant at, String step, String text, int times) {
+        /** Omits the reason of a failure, which may quote an exception. */
+        @Override
+        public final String toString() {
+            return "Event[at=" + at + ", step=" + step + ", text=" + Redaction.toVisibleText(text) + ", times=" + times
+                    + "]";
+        }
+
         /** An application's own Jackson mapper writes this instead. */
         @JsonValue
         Visible toVisible() {

@@ -143,7 +143,8 @@ class ExposedReasonsTest {
             JsonEncoder.write(out, details);
         }
 
-        assertThat(details.history().toString()).contains("secret");
+        assertThat(details.history()).anyMatch(event -> event.text().contains("secret"));
+        assertThat(details.toString()).doesNotContain("secret");
         assertThat(json.toString()).contains("charge").doesNotContain("secret");
     }
 }

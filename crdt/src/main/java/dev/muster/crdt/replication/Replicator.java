@@ -68,6 +68,9 @@ public final class Replicator {
     /** From the start of a shutdown on, no write counts as acknowledged, because the others may be stopping too. */
     private boolean isStopping;
 
+    /** A closed node sends without gaps, because its queues must become empty while writes keep arriving. */
+    private boolean isClosed;
+
     private final TreeMap<NodeId, Neighbor> neighbors = new TreeMap<>();
 
     private List<Neighbor> peers = List.of();
@@ -445,6 +448,7 @@ public final class Replicator {
      */
     public List<AddressedMessage> close(long nowNanos) {
         onStopping();
+        isClosed = true;
         releaseRights();
         peers.forEach(router::sendDirectly);
         durableWriter.beginFinalCommit();
@@ -523,7 +527,7 @@ public final class Replicator {
     }
 
     private void sendDueBatches(long nowNanos, Neighbor to, List<AddressedMessage> outgoing) {
-        if (to.queue.heldNanos(nowNanos) == 0) {
+        if (isClosed || to.queue.heldNanos(nowNanos) == 0) {
             send(to, to.queue.takeBatches(nowNanos), outgoing);
         }
     }

@@ -36,6 +36,7 @@ class PropertiesFileTest {
                 pekko.log-dead-letters-suspend-duration=7m
                 pekko.actor.serialization-bindings.[java.util.Currency]=java
                 pekko.stdout-loglevel=false
+                pekko.coordinated-shutdown.phases.service-stop.timeout=77s
                 #---
                 spring.config.activate.on-profile=prod
                 muster.store=postgresql
@@ -55,7 +56,9 @@ class PropertiesFileTest {
             assertThat(config.getString("pekko.log-dead-letters-suspend-duration"))
                     .isEqualTo("7m");
             assertThat(config.getObject("pekko.actor.serialization-bindings")).containsKey("java.util.Currency");
-            assertThat(config.getString("pekko.stdout-loglevel")).isEqualTo("OFF");
+            assertThat(config.getString("pekko.stdout-loglevel")).isEqualTo("off");
+            assertThat(config.getString("pekko.coordinated-shutdown.phases.service-stop.timeout"))
+                    .isEqualTo("77s");
         }
     }
 

@@ -107,7 +107,12 @@ public record StartupPlan(
             ProtocolTable protocol = ProtocolTable.of(types.all());
             Config config = NodeConfig.withTypes(
                     NodeConfig.withRoles(
-                            NodeConfig.build(settings, merged, application, protocol, types.advertisedHash(protocol)),
+                            NodeConfig.build(
+                                    settings,
+                                    merged,
+                                    builder.withOnlyPath("pekko").withFallback(application),
+                                    protocol,
+                                    types.advertisedHash(protocol)),
                             PlacementRoles.toRoles(types.all())),
                     types.hosted());
             MembershipConfigValidator.validate(config);

@@ -12,6 +12,8 @@ import org.slf4j.Logger;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
+import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.UnexpectedRollbackException;
@@ -32,6 +34,9 @@ final class JoinedTransaction implements TransactionSynchronization {
     private static final String REFUSAL =
             "this event starts another transaction, so it is repeated after the earlier events are committed";
 
+    private static final List<Class<?>> PLAIN_WRAPPERS = List.of(
+            DelegatingDataSource.class, LazyConnectionDataSourceProxy.class, TransactionAwareDataSourceProxy.class);
+
     private final DataSource dataSource;
     private final ConnectionHolder holder;
     private final boolean followsOtherEvents;
@@ -44,10 +49,13 @@ final class JoinedTransaction implements TransactionSynchronization {
         holder.setSynchronizedWithTransaction(true);
     }
 
-    /** A routing data source may choose another database for the writer than it has for the consumer. */
+    /** A routing data source, or a wrapper of the application, may choose another database for the writer than it has for the consumer. */
     static boolean canJoin(DataSource dataSource) {
-        DataSource target = dataSource instanceof DelegatingDataSource wrapper ? wrapper.getTargetDataSource() : null;
-        return target == null ? !(dataSource instanceof AbstractRoutingDataSource) : canJoin(target);
+        if (dataSource instanceof DelegatingDataSource wrapper) {
+            DataSource target = wrapper.getTargetDataSource();
+            return PLAIN_WRAPPERS.contains(wrapper.getClass()) && target != null && canJoin(target);
+        }
+        return !(dataSource instanceof AbstractRoutingDataSource);
     }
 
     /** Runs the writer once. See {@link dev.muster.runtime.consumer.TransactionBridge#run}. */

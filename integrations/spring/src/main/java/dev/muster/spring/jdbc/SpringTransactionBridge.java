@@ -4,7 +4,6 @@ import dev.muster.runtime.consumer.TransactionBridge;
 import java.sql.Connection;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
-import org.springframework.util.ClassUtils;
 
 /**
  * Runs each event as a {@link JoinedTransaction} if the application has Spring JDBC, which is optional. JPA cannot take part
@@ -29,6 +28,7 @@ public final class SpringTransactionBridge implements TransactionBridge {
     }
 
     private static boolean isPresent(String className) {
-        return ClassUtils.isPresent(className, SpringTransactionBridge.class.getClassLoader());
+        // This class is also loaded where the starter's jar is present without Spring.
+        return SpringTransactionBridge.class.getResource("/" + className.replace('.', '/') + ".class") != null;
     }
 }

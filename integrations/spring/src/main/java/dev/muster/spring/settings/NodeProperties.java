@@ -79,6 +79,7 @@ public final class NodeProperties {
 
     /** Pekko's keys can contain class names, so they are passed on as written. The node reads system properties itself. */
     private static Map<String, Object> readPekkoValues(ConfigurableEnvironment environment) {
+        Map<String, String> sourceNames = new TreeMap<>();
         Map<String, Object> values = new TreeMap<>();
         for (PropertySource<?> source : environment.getPropertySources()) {
             if (source instanceof EnumerablePropertySource<?> names) {
@@ -86,9 +87,16 @@ public final class NodeProperties {
                     String value = name.startsWith("pekko.") && System.getProperty(name) == null
                             ? environment.getProperty(name)
                             : null;
-                    if (value != null && !value.isEmpty()) { // An empty block of YAML is an empty string.
-                        // YAML reads OFF as a boolean.
-                        values.put(toPath(name), name.endsWith("loglevel") && value.equals("false") ? "OFF" : value);
+                    if (value == null) {
+                        continue;
+                    }
+                    // A list comes whole from the first source that has it. An empty block of YAML is an empty string.
+                    String list = name.replaceFirst("\\[[0-9]+].*", "");
+                    if (sourceNames
+                                    .computeIfAbsent(list, first -> source.getName())
+                                    .equals(source.getName())
+                            && !value.isEmpty()) {
+                        values.put(toPath(name), value.equals("false") ? "off" : value); // YAML reads off as false.
                     }
                 }
             }

@@ -51,6 +51,12 @@ class NodePropertiesTest {
     }
 
     @Test
+    void a_list_for_pekko_replaces_that_of_a_later_source() throws IOException {
+        assertThat(read("pekko.loggers: [a.B, a.C]", Map.of("pekko.loggers[0]", "a.D")))
+                .hasToString("{pekko.loggers.0=a.D}");
+    }
+
+    @Test
     void lists_are_bound_as_lists_for_the_driver_which_cannot_parse_them_from_strings() throws IOException {
         String yaml = """
                 muster.durableKeys: [a, "b,c"]
