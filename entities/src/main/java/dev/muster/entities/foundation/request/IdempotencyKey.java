@@ -1,7 +1,7 @@
 package dev.muster.entities.foundation.request;
 
-import dev.muster.membership.wire.InvalidInputException;
 import dev.muster.entityapi.protocol.TypeProtocol;
+import dev.muster.membership.wire.InvalidInputException;
 import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.RequestContext;
 import java.util.regex.Matcher;
@@ -29,8 +29,8 @@ public record IdempotencyKey(
 
     public IdempotencyKey {
         if (text.isEmpty() || text.length() > MAX_LENGTH) {
-            throw new InvalidInputException("the key of a request must have 1 to " + MAX_LENGTH
-                    + " characters, had " + text.length());
+            throw new InvalidInputException(
+                    "the key of a request must have 1 to " + MAX_LENGTH + " characters, had " + text.length());
         }
         Unicode.requireWellFormed("the key of a request", text);
     }
