@@ -48,6 +48,12 @@ import dev.muster.runtime.schedule.Schedules;
 import dev.muster.runtime.schedule.Singleton;
 import dev.muster.runtime.settings.NodeSettings;
 import dev.muster.runtime.shutdown.NodeShutdown;
+import dev.muster.runtime.source.DeadLetters;
+import dev.muster.runtime.source.LogRecord;
+import dev.muster.runtime.source.Source;
+import dev.muster.runtime.source.SourceDefinition;
+import dev.muster.runtime.source.SourceLog;
+import dev.muster.runtime.source.Sources;
 import dev.muster.runtime.startup.NodeStartup;
 import dev.muster.runtime.store.NodeStore;
 import dev.muster.runtime.timeline.Timeline;
@@ -249,6 +255,16 @@ public final class Node implements ReplicatedData, AutoCloseable {
      */
     public EventConsumer consumer(String name) {
         return components.feature(Consumers.class).getConsumer(name);
+    }
+
+    /**
+     * Returns a handle with which to monitor, pause or repair a source, on whichever nodes its partitions run.
+     *
+     * @param name the name under which the source was registered with the builder
+     * @throws IllegalArgumentException if this node has no source with that name
+     */
+    public Source source(String name) {
+        return components.feature(Sources.class).getSource(name);
     }
 
     /**
@@ -544,6 +560,7 @@ public final class Node implements ReplicatedData, AutoCloseable {
         private final List<EntityType<?>> hostedTypes = new ArrayList<>();
         private final List<EntityType<?>> callOnlyTypes = new ArrayList<>();
         private final List<ConsumerDefinition<?>> consumers = new ArrayList<>();
+        private final List<SourceDefinition> sources = new ArrayList<>();
         private final List<Consumer<Api>> apis = new ArrayList<>();
         private final List<Singleton<?>> singletons = new ArrayList<>();
         private final List<Schedule<?>> schedules = new ArrayList<>();
@@ -566,6 +583,7 @@ public final class Node implements ReplicatedData, AutoCloseable {
                     hostedTypes,
                     callOnlyTypes,
                     consumers,
+                    sources,
                     hasCoordination,
                     applicationRoutes,
                     apis,
@@ -1034,6 +1052,48 @@ public final class Node implements ReplicatedData, AutoCloseable {
                 throw new IllegalArgumentException("there are two consumers with the name [" + consumer.name() + "]");
             }
             consumers.add(consumer);
+            return this;
+        }
+
+        /**
+         * Registers a source, which turns the records of a partitioned log into messages to entities. Each record takes
+         * effect exactly once, and those of one partition reach each entity in order, even if nodes fail.
+         *
+         * <pre>{@code
+         * .source("payments", Kafka.topic("payments", settings).from(Start.EARLIEST),
+         *         (record, to) -> to.send(Account.class, record.key(), parse(record.value())))
+         * }</pre>
+         *
+         * <p>If the function throws, its partition stalls at that record, which is retried after a backoff. A message
+         * that its receiver rejects is logged and counted. Register the same sources on all nodes.
+         *
+         * @param name the key under which the positions are stored: 1 to 100 letters, digits, '_', '.' or '-'
+         * @param function handles one record. It runs on the source's own threads and may block for up to a minute. It
+         *     can run more than once for a record, so it must have no effects other than its messages
+         * @throws IllegalArgumentException if the name is invalid or already in use
+         */
+        public Builder source(String name, SourceLog log, BiConsumer<? super LogRecord, ? super Sender> function) {
+            return addSource(new SourceDefinition(name, log, function, null));
+        }
+
+        /**
+         * Like {@link #source(String, SourceLog, BiConsumer)}, for a source that passes unreadable and rejected records
+         * to dead letters and continues.
+         */
+        public Builder source(
+                String name,
+                SourceLog log,
+                BiConsumer<? super LogRecord, ? super Sender> function,
+                DeadLetters deadLetters) {
+            return addSource(
+                    new SourceDefinition(name, log, function, Objects.requireNonNull(deadLetters, "deadLetters")));
+        }
+
+        private Builder addSource(SourceDefinition source) {
+            if (sources.stream().anyMatch(other -> other.name().equals(source.name()))) {
+                throw new IllegalArgumentException("there are two sources with the name [" + source.name() + "]");
+            }
+            sources.add(source);
             return this;
         }
 

@@ -6,6 +6,7 @@ import dev.muster.runtime.TlsSettings;
 import dev.muster.runtime.api.Api;
 import dev.muster.runtime.consumer.ConsumerDefinition;
 import dev.muster.runtime.schedule.Schedules;
+import dev.muster.runtime.source.SourceDefinition;
 import dev.muster.runtime.view.ViewDeclarations;
 import dev.muster.runtime.web.Routes;
 import dev.muster.sharding.EntityType;
@@ -28,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param entityTypes the application's entity types, without those that implement consumers and coordination
  * @param callOnlyTypes the entity types that the node calls but never hosts
  * @param consumers the event consumers, whose names are unique
+ * @param sources the sources, whose names are unique
  * @param hasCoordination whether the node serves locks, leaders and cells
  * @param routes adds the application's HTTP routes
  * @param apis declare the HTTP API, in order; empty if the node has none
@@ -42,6 +44,7 @@ public record NodeDeclarations(
         List<EntityType<?>> entityTypes,
         List<EntityType<?>> callOnlyTypes,
         List<ConsumerDefinition<?>> consumers,
+        List<SourceDefinition> sources,
         boolean hasCoordination,
         BiConsumer<Node, Routes> routes,
         List<Consumer<Api>> apis,
@@ -59,6 +62,7 @@ public record NodeDeclarations(
         entityTypes = List.copyOf(entityTypes);
         callOnlyTypes = List.copyOf(callOnlyTypes);
         consumers = List.copyOf(consumers);
+        sources = List.copyOf(sources);
         apis = List.copyOf(apis);
         readyCallbacks = List.copyOf(readyCallbacks);
     }

@@ -59,6 +59,7 @@ import dev.muster.runtime.shutdown.LostWritesGuard;
 import dev.muster.runtime.shutdown.NodeShutdown;
 import dev.muster.runtime.shutdown.ProcessTerminator;
 import dev.muster.runtime.shutdown.ResourceStack;
+import dev.muster.runtime.source.Sources;
 import dev.muster.runtime.store.CommitNoticeActor;
 import dev.muster.runtime.store.ErasureJobs;
 import dev.muster.runtime.store.NodeStore;
@@ -151,6 +152,7 @@ public final class NodeStartup {
                     declarations,
                     List.of(
                             new Consumers(declarations.consumers()),
+                            new Sources(declarations.sources()),
                             new CoordinationFeature(declarations.hasCoordination()),
                             new UsageFeature(),
                             new ViewFeature(declarations.views()),
