@@ -3,6 +3,7 @@ package dev.muster.persistence.postgresql;
 import dev.muster.persistence.postgresql.connection.Connector;
 import dev.muster.persistence.postgresql.connection.PostgresqlSchema;
 import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
+import dev.muster.persistence.postgresql.connection.Session;
 import dev.muster.persistence.postgresql.connection.SqlErrors;
 import dev.muster.persistence.reading.History;
 import dev.muster.persistence.store.Restores;
@@ -16,6 +17,9 @@ import java.util.concurrent.CompletableFuture;
  * Recognizes a restored dump by the object id of the table {@code store}, which the row {@code origin} of
  * {@code log_cursor} remembers. A dump has the row, but its tables get new ids. Standbys, base backups and
  * {@code pg_upgrade} keep both.
+ *
+ * <p>Two new servers assign the same ids to one dump, so another row remembers the server's system identifier. There is
+ * one for each major version, because {@code pg_upgrade} changes the identifier.
  */
 public final class PostgresqlRestores implements Restores {
     /** Records an origin that no table has. */
@@ -26,15 +30,23 @@ public final class PostgresqlRestores implements Restores {
             + " INSERT INTO muster.log_cursor SELECT 'origin', 0 FROM loss LIMIT 1"
             + " ON CONFLICT (name) DO UPDATE SET position = 0";
 
-    private static final String TABLE_ID = "'muster.store'::regclass::oid::bigint";
+    /** Each query selects the name and the present value of a row. */
+    private static final String TABLE_ORIGIN = "SELECT 'origin', 'muster.store'::regclass::oid::bigint";
+
+    private static final String SERVER_ORIGIN =
+            "SELECT 'server ' || current_setting('server_version_num')::int / 10000,"
+                    + " system_identifier FROM pg_control_system()";
+
+    private static final String MAY_READ_SERVER = "SELECT has_function_privilege('pg_control_system()', 'EXECUTE')";
 
     /** The query sees only a row that existed before the statement. */
-    private static final String HAS_OTHER_ORIGIN = "WITH added AS (INSERT INTO muster.log_cursor VALUES ('origin', "
-            + TABLE_ID + ") ON CONFLICT DO NOTHING) SELECT EXISTS (SELECT FROM muster.log_cursor WHERE name = 'origin'"
-            + " AND position <> " + TABLE_ID + ")";
+    private static final String HAS_OTHER_ORIGIN = """
+            WITH present (name, position) AS (%s),
+                added AS (INSERT INTO muster.log_cursor SELECT * FROM present ON CONFLICT DO NOTHING)
+            SELECT EXISTS (SELECT FROM muster.log_cursor c JOIN present p USING (name) WHERE c.position <> p.position)""";
 
-    private static final String SET_ORIGIN = "INSERT INTO muster.log_cursor VALUES ('origin', " + TABLE_ID
-            + ") ON CONFLICT (name) DO UPDATE SET position = excluded.position RETURNING position";
+    private static final String SET_ORIGIN =
+            "INSERT INTO muster.log_cursor %s ON CONFLICT (name) DO UPDATE SET position = excluded.position RETURNING position";
 
     private final StoreContext context;
 
@@ -57,7 +69,8 @@ public final class PostgresqlRestores implements Restores {
     public CompletableFuture<Boolean> isUnrecorded() {
         return context.database()
                 .control()
-                .run(session -> session.list(HAS_OTHER_ORIGIN, List.of(), row -> row.getBoolean(1))
+                .run(session -> session.list(
+                                HAS_OTHER_ORIGIN.formatted(selectOrigins(session)), List.of(), row -> row.getBoolean(1))
                         .get(0));
     }
 
@@ -87,6 +100,16 @@ public final class PostgresqlRestores implements Restores {
 
     @Override
     public CompletableFuture<?> markRecorded() {
-        return context.database().control().run(session -> session.list(SET_ORIGIN, List.of(), row -> true));
+        return context.database()
+                .control()
+                .run(session -> session.list(SET_ORIGIN.formatted(selectOrigins(session)), List.of(), row -> true));
+    }
+
+    /** Every role may read the system identifier, unless an administrator has revoked that. */
+    private static String selectOrigins(Session session) throws SQLException {
+        return session.list(MAY_READ_SERVER, List.of(), row -> row.getBoolean(1))
+                        .get(0)
+                ? TABLE_ORIGIN + " UNION ALL " + SERVER_ORIGIN
+                : TABLE_ORIGIN;
     }
 }

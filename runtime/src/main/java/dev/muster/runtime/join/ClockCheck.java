@@ -12,10 +12,10 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Compares a joining node's wall clock with those of the members. It takes most of them to refuse the node, so that one
+ * Compares a node's wall clock with those of the members. It takes most of them to refuse the node, so that one
  * member whose clock has jumped keeps nobody out. Thread safe.
  */
-public final class ClockCheck {
+final class ClockCheck {
     private static final String NAME = "clock-difference";
 
     /** Half of the time by which an idempotency key may be ahead of its entity's clock. */
@@ -29,15 +29,8 @@ public final class ClockCheck {
         leads.put(node, Math.max(0, sentMillis - remoteMillis) + Math.min(0, receivedMillis - remoteMillis));
     }
 
-    /** Applies the limit of the join to a running node, whose clock is this far ahead of its store's. */
-    public static Optional<Risk> findRiskOfDrift(Duration lead) {
-        return lead.abs().compareTo(MAX_DIFFERENCE) <= 0
-                ? Optional.empty()
-                : Optional.of(new Risk(
-                        NAME,
-                        "the clock of this node is " + lead.abs().toSeconds() + " s "
-                                + (lead.isNegative() ? "behind" : "ahead of")
-                                + " that of the store, and its reminders are off by as much; check NTP"));
+    int answerCount() {
+        return leads.size();
     }
 
     Optional<Risk> findRisk(Collection<NodeId> members) {

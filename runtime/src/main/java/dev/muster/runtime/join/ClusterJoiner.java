@@ -2,6 +2,7 @@ package dev.muster.runtime.join;
 
 import dev.muster.membership.ClusterFormation;
 import dev.muster.membership.ContactPoint;
+import dev.muster.membership.Membership;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.address.AddressLine;
 import dev.muster.membership.formation.ContactSource;
@@ -12,6 +13,7 @@ import dev.muster.membership.formation.SharedStore;
 import dev.muster.membership.formation.StrangerException;
 import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.record.Witness;
+import dev.muster.membership.risk.AcceptedRisks;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.settings.NodeSettings;
@@ -20,14 +22,17 @@ import dev.muster.sharding.bridge.startup.UpgradeLock;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.ExtendedActorSystem;
@@ -104,6 +109,14 @@ public final class ClusterJoiner {
                     }
                     return Done.done();
                 });
+    }
+
+    /** Starts comparing this node's clock with those of the members, and returns the latest fault. */
+    public Supplier<Optional<String>> watchClock(Membership membership) {
+        ClockWatch watch = new ClockWatch(
+                handshake, membership, AcceptedRisks.of(system.settings().config()));
+        Future<?> unused = NodeThreads.of(system).repeat(ClockWatch.INTERVAL, watch::compare);
+        return watch::fault;
     }
 
     /**

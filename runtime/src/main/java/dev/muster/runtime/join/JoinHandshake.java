@@ -116,6 +116,16 @@ final class JoinHandshake {
         }
     }
 
+    /** Adds a member's clock to the check. Fails if the member does not respond. */
+    CompletionStage<Void> readClock(NodeId member, ClockCheck check) {
+        long sentMillis = System.currentTimeMillis();
+        return requestHello(member).thenAccept(response -> {
+            if (response instanceof Hello.Response remote) {
+                check.onResponse(member.contactPoint(), sentMillis, remote.clockMillis(), System.currentTimeMillis());
+            }
+        });
+    }
+
     /** Fails unless this node could join through a member. Unlike the other checks, it leaves no trace. */
     CompletionStage<Void> checkJoinable(NodeId member) {
         String address = member.contactPoint().toString();

@@ -402,7 +402,7 @@ public final class NodeStartup {
     private void run(JoinDeadline deadline) {
         NodeServices services = components.services();
         NodeHooks hooks = components.hooks();
-        ReadinessChecks.register(services, components.shutdown(), mayHost);
+        ReadinessChecks.register(services, components.shutdown(), joiner, mayHost);
         components.features().forEach(feature -> feature.open(services, hooks));
         UnreadEndpoints unread = new UnreadEndpoints(services.system(), releaseManager);
         hooks.adminReads().put("/muster/unread", unread::list);

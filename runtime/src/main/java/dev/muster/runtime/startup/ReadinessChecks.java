@@ -3,16 +3,12 @@ package dev.muster.runtime.startup;
 import dev.muster.entities.foundation.threads.EntityThreads;
 import dev.muster.membership.Member;
 import dev.muster.membership.Membership;
-import dev.muster.membership.risk.AcceptedRisks;
-import dev.muster.membership.risk.Risk;
 import dev.muster.membership.threads.NodeThreads;
-import dev.muster.persistence.health.JournalMetrics;
 import dev.muster.persistence.health.StoreFault;
 import dev.muster.persistence.health.StoreHealth;
 import dev.muster.runtime.feature.NodeServices;
 import dev.muster.runtime.health.Readiness;
-import dev.muster.runtime.join.ClockCheck;
-import dev.muster.runtime.settings.NodeSettings;
+import dev.muster.runtime.join.ClusterJoiner;
 import dev.muster.runtime.shutdown.NodeShutdown;
 import dev.muster.runtime.store.NodeStore;
 import dev.muster.sharding.cluster.placement.StoreAccess;
@@ -36,7 +32,8 @@ final class ReadinessChecks {
      *
      * @param caughtUp completes when the node has the replicated data of the other members
      */
-    static void register(NodeServices node, NodeShutdown shutdown, CompletableFuture<Void> caughtUp) {
+    static void register(
+            NodeServices node, NodeShutdown shutdown, ClusterJoiner joiner, CompletableFuture<Void> caughtUp) {
         Readiness readiness = node.readiness();
         ActorSystem<?> system = node.system();
         readiness.requireInline("member-up", () -> checkMemberUp(system, node.membership()));
@@ -61,16 +58,8 @@ final class ReadinessChecks {
                         : Optional.of("this node has not yet received all replicated data from the other members"));
         if (node.hasStore()) {
             readiness.requireInline("journal-writable", () -> checkJournalWritable(system));
-            if (node.settings().storage().store() == NodeSettings.Storage.Store.CASSANDRA) {
-                AcceptedRisks accepted = AcceptedRisks.of(system.settings().config());
-                readiness.requireInline(
-                        "clock",
-                        () -> ClockCheck.findRiskOfDrift(
-                                        JournalMetrics.of(system).clockSkew())
-                                .filter(risk -> !accepted.contains(risk))
-                                .map(Risk::description));
-            }
         }
+        readiness.requireInline("cluster-clock", joiner.watchClock(node.membership()));
 
         readiness.requireInline(
                 "staying", () -> shutdown.hasBegun() ? Optional.of("this node is shutting down") : Optional.empty());

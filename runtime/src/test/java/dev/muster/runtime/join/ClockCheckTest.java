@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.risk.Risk;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -30,15 +29,6 @@ class ClockCheckTest {
 
         assertThat(check.findRisk(members).map(Risk::description).orElseThrow())
                 .contains("3600 s ahead of that of 2 of the 3 members");
-    }
-
-    @Test
-    void a_running_node_may_drift_from_its_store_as_far_as_a_joining_one_from_the_members() {
-        assertThat(ClockCheck.findRiskOfDrift(Duration.ofSeconds(30))).isEmpty();
-        assertThat(ClockCheck.findRiskOfDrift(Duration.ofSeconds(-31)))
-                .get()
-                .asString()
-                .contains("clock-difference", "31 s behind");
     }
 
     @Test

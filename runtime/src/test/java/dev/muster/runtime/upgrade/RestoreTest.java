@@ -33,6 +33,7 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -146,6 +147,20 @@ class RestoreTest {
     @Tag("slow")
     void each_event_after_a_restore_of_postgresql_takes_effect_once() throws Exception {
         checkRestore(new Postgresql(), /* isDetected= */ true);
+    }
+
+    @Test
+    void a_dump_is_refused_on_another_server_although_its_table_has_the_same_id() throws Exception {
+        Postgresql store = new Postgresql();
+        start(store).close();
+
+        try (Connection connection = DriverManager.getConnection(store.url);
+                Statement statement = connection.createStatement()) {
+            assertThat(statement.executeUpdate("UPDATE muster.log_cursor SET position = 1 WHERE name LIKE 'server %'"))
+                    .isEqualTo(1);
+        }
+
+        assertThatThrownBy(() -> start(store)).hasMessageContaining("ctl restored");
     }
 
     @Test
