@@ -24,6 +24,8 @@ class Bill extends Entity<Bill> {
 
 interface Mailer {
     CompletionStage<Void> send(String key, Order.Placed order);
+
+    CompletionStage<Void> sendAll(List<EntityEvent<Order.Placed>> events);
 }
 
 interface Search {

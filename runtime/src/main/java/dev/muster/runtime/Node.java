@@ -24,6 +24,7 @@ import dev.muster.runtime.api.Api;
 import dev.muster.runtime.api.ApiFeature;
 import dev.muster.runtime.api.ApiHandler;
 import dev.muster.runtime.config.NodeConfig;
+import dev.muster.runtime.consumer.Batches;
 import dev.muster.runtime.consumer.ConsumerDefinition;
 import dev.muster.runtime.consumer.Consumers;
 import dev.muster.runtime.consumer.EntityErasure;
@@ -1007,6 +1008,19 @@ public final class Node implements ReplicatedData, AutoCloseable {
         public <E extends EventSourcedEntity<E, S, V>, S, V> Builder consumer(
                 String name, Class<E> type, Sql<V> database) {
             return addConsumer(ConsumerDefinition.forSql(name, type, database));
+        }
+
+        /**
+         * Registers a consumer that handles the events of one entity type in batches, each event at least once; see
+         * {@link Batches}.
+         *
+         * @param name the key under which the consumer's offsets are stored: 1 to 100 letters, digits, '_', '.' or '-'
+         * @param type the entity type whose events are read, starting with the first stored event
+         * @throws IllegalArgumentException if the name is invalid or already in use
+         */
+        public <E extends EventSourcedEntity<E, S, V>, S, V> Builder consumer(
+                String name, Class<E> type, Batches<V> batches) {
+            return addConsumer(ConsumerDefinition.forBatches(name, type, batches));
         }
 
         /**

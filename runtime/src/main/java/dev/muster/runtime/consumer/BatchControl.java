@@ -5,6 +5,7 @@ import dev.muster.membership.marker.GuardedBy;
 import dev.muster.persistence.EntityEvent;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -80,7 +81,8 @@ final class BatchControl {
         return shouldStop.getAsBoolean();
     }
 
-    synchronized void beginEvent(EntityEvent<?> event) {
+    /** Records the event in progress, or null for a call with several events, none of which can be blamed. */
+    synchronized void beginEvent(@Nullable EntityEvent<?> event) {
         currentEvent = event;
         timeout = null;
     }
@@ -101,6 +103,16 @@ final class BatchControl {
             MdcSnapshots.restore(earlierMdc);
             clearCallingThread();
             Thread.interrupted(); // An interrupt must not leak into the commit or the next event.
+        }
+    }
+
+    /** Runs user code that returns a stage. The result fails if the code throws, its stage fails, or it is aborted. */
+    CompletableFuture<?> callAbortably(Callable<CompletionStage<?>> userCode) {
+        try {
+            return makeAbortable(Objects.requireNonNull(
+                    callInterruptibly(userCode), "the function must return a CompletionStage, returned null"));
+        } catch (Throwable thrown) {
+            return CompletableFuture.failedFuture(thrown);
         }
     }
 

@@ -85,6 +85,16 @@ public record ConsumerDefinition<V>(
                 .withErasures();
     }
 
+    /** Defines a consumer that calls a function for batches of events, at least once for each event. */
+    public static <V> ConsumerDefinition<V> forBatches(String name, Class<?> entityClass, Batches<V> batches) {
+        return new ConsumerDefinition<>(
+                name,
+                entityClass,
+                false,
+                batches.handlesErasures(),
+                (host, executor) -> new BatchTarget<>(host.clusterName(), executor, batches));
+    }
+
     private ConsumerDefinition<V> withErasures() {
         return new ConsumerDefinition<>(name, entityClass, sendsMessages, true, targetFactory);
     }

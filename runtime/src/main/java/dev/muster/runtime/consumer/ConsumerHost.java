@@ -21,15 +21,15 @@ import org.jspecify.annotations.Nullable;
 interface ConsumerHost {
     /** A live stream of events in their stored form, gaps and, on request, {@link ErasureItems}. */
     interface EventFeed {
-        /**
-         * Returns the next 1 to {@link ShareReader#MAX_BATCH_SIZE} elements. The previous stage must have completed.
-         */
+        /** Returns the next batch, which is never empty. The previous stage must have completed. */
         CompletionStage<List<EntityEvent<Object>>> nextBatch();
 
         void cancel();
     }
 
     <E extends Entity<E>> EntityRef<E> entity(Class<E> type, String id);
+
+    String clusterName();
 
     Platform platform();
 
@@ -78,7 +78,8 @@ interface ConsumerHost {
             ShareId shareId,
             @Nullable ShareLayout layout,
             EventOffset stored,
-            boolean includesErasures);
+            boolean includesErasures,
+            int maxBatchSize);
 
     /** Blocks at the {@link DeliveryBarrier} of a paused consumer. A simulation cannot reset a consumer. */
     default void awaitMessagesDelivered(String consumerKey, boolean handlesErasures, Runnable rewind) {

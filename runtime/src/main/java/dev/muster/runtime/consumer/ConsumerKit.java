@@ -160,6 +160,16 @@ public final class ConsumerKit<E extends Entity<E>, V> {
         return forFunction(ErasureItems.<V>dispatch(onEvent, onErasure), true);
     }
 
+    /**
+     * Creates a kit for a general consumer that takes batches. A batch has only events of one call of {@link #read} or
+     * {@link #restart}, and is not limited in bytes. {@link #restart} closes the share's resource, if it has one.
+     */
+    public static <E extends EventSourcedEntity<E, S, V>, S, V> ConsumerKit<E, V> of(
+            Class<E> type, Batches<V> batches) {
+        return new ConsumerKit<>(
+                executor -> new BatchTarget<>("kit", executor, batches), List.of(), batches.handlesErasures());
+    }
+
     private static <E extends Entity<E>, V> ConsumerKit<E, V> forFunction(
             Function<? super EntityEvent<V>, ? extends CompletionStage<?>> function, boolean handlesErasures) {
         return new ConsumerKit<>(
@@ -226,6 +236,7 @@ public final class ConsumerKit<E extends Entity<E>, V> {
                 .values()
                 .removeIf(item -> !seenIds.add(item.persistenceId()) && ErasureItems.isErasure(item));
         currentOffset = EventOffset.START;
+        target.release(shareId);
         handlePendingEvents();
     }
 
@@ -273,7 +284,7 @@ public final class ConsumerKit<E extends Entity<E>, V> {
 
     private List<EntityEvent<V>> nextBatch() {
         return eventLog.tailMap(currentPosition(), false).values().stream()
-                .limit(ShareReader.MAX_BATCH_SIZE)
+                .limit(target.maxBatchSize())
                 .toList();
     }
 

@@ -768,6 +768,12 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
     }
 
     private String overdueReason() {
+        if (lastSeenEventKey == null
+                && phase == Phase.HANDLING
+                && requireReader().hasStartedTarget()) {
+            return "Handling a batch for more than a minute: the function blocks, or its stage does not complete. "
+                    + "After the timeout, its events are repeated in smaller batches";
+        }
         return lastSeenEventKey == null
                 ? "Waiting for more than a minute to start: the database is not responding, or an "
                         + "earlier call is still blocked"

@@ -44,8 +44,8 @@ final class NodeConsumerHost implements ConsumerHost {
     /** Far more than a consumer has shares, which leaves room for calls that have timed out and never return. */
     private static final int MAX_THREADS = 1024;
 
-    /** An event takes one more place in a batch for this many bytes, so a batch holds about 512 KiB or one event. */
-    private static final int BYTES_PER_WEIGHT = (512 << 10) / ShareReader.MAX_BATCH_SIZE;
+    /** A batch holds at most this many bytes of stored events, or a single event. */
+    private static final int MAX_BATCH_BYTES = 512 << 10;
 
     private static final int CUSTOM_PAGE_SIZE = 500;
     private static final Duration CUSTOM_PAGE_TIME = Duration.ofSeconds(2);
@@ -76,6 +76,11 @@ final class NodeConsumerHost implements ConsumerHost {
     public CompletionStage<List<OverdueMessages.Row>> findRefusedMessages(String consumerKey, Executor executor) {
         return CompletableFuture.completedFuture(consumerKey)
                 .thenApplyAsync(key -> MessageEndpoints.queryRefused(node.system(), key), executor);
+    }
+
+    @Override
+    public String clusterName() {
+        return node.system().name();
     }
 
     @Override
@@ -151,13 +156,15 @@ final class NodeConsumerHost implements ConsumerHost {
             ShareId shareId,
             @Nullable ShareLayout layout,
             EventOffset stored,
-            boolean includesErasures) {
+            boolean includesErasures,
+            int maxBatchSize) {
+        long minWeight = MAX_BATCH_BYTES / maxBatchSize;
         return new StreamFeed(follow(typeName, shareId.index(), layout, stored, includesErasures)
                 .filter(this::isForConsumers)
                 .take(layout == null ? 1 : Long.MAX_VALUE)
                 .batchWeighted(
-                        ShareReader.MAX_BATCH_SIZE,
-                        NodeConsumerHost::weightOf,
+                        minWeight * maxBatchSize,
+                        entry -> Math.max(minWeight, entry.isGap() ? 0 : StoredSizes.eventBytesOf(entry.event())),
                         NodeConsumerHost::newListOf,
                         NodeConsumerHost::append)
                 .runWith(
@@ -243,10 +250,6 @@ final class NodeConsumerHost implements ConsumerHost {
                 || sharding.isStoredEvent(entry.event())
                 || ErasureItems.isErasure(entry)
                 || entry.event() instanceof ConsumerLog.Undecodable;
-    }
-
-    private static long weightOf(EntityEvent<Object> entry) {
-        return entry.isGap() ? 1 : 1 + StoredSizes.eventBytesOf(entry.event()) / BYTES_PER_WEIGHT;
     }
 
     private static <T> List<T> newListOf(T first) {

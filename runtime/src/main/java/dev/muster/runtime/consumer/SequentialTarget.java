@@ -1,8 +1,6 @@
 package dev.muster.runtime.consumer;
 
 import dev.muster.persistence.EntityEvent;
-import dev.muster.persistence.EventOffset;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -24,16 +22,6 @@ final class SequentialTarget<V> implements ConsumerTarget<V> {
     SequentialTarget(Executor executor, EventHandler<V> eventHandler) {
         this.executor = executor;
         this.eventHandler = eventHandler;
-    }
-
-    @Override
-    public CompletionStage<EventOffset> readStartOffset(ShareId shareId, EventOffset stored, BatchControl control) {
-        return CompletableFuture.completedFuture(stored);
-    }
-
-    @Override
-    public CompletionStage<?> replaceOffset(ShareId shareId, EventOffset from, EventOffset to, BatchControl control) {
-        return CompletableFuture.completedFuture(null);
     }
 
     @Override
@@ -79,22 +67,6 @@ final class SequentialTarget<V> implements ConsumerTarget<V> {
     private CompletableFuture<?> invokeHandler(EventBatch<V> batch, EntityEvent<V> event) {
         BatchControl control = batch.control();
         control.beginEvent(event);
-        try {
-            return control.makeAbortable(Objects.requireNonNull(
-                    control.callInterruptibly(() -> eventHandler.handle(batch, event)),
-                    "the function must return a CompletionStage, returned null"));
-        } catch (Throwable thrown) {
-            return CompletableFuture.failedFuture(thrown);
-        }
-    }
-
-    @Override
-    public CompletionStage<?> storeAsHandled(EventBatch<?> batch) {
-        return CompletableFuture.completedFuture(null);
-    }
-
-    @Override
-    public CompletionStage<?> endRun(String consumer) {
-        return CompletableFuture.completedFuture(null);
+        return control.callAbortably(() -> eventHandler.handle(batch, event));
     }
 }

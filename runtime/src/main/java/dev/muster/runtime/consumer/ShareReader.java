@@ -35,8 +35,6 @@ import org.jspecify.annotations.Nullable;
  * then empty.
  */
 final class ShareReader<V> {
-    static final int MAX_BATCH_SIZE = 100;
-
     static final Duration MAX_BUFFER_TIME = Duration.ofSeconds(5);
 
     private static final Duration ELECTION_RETRY_DELAY = Duration.ofMillis(200);
@@ -177,7 +175,13 @@ final class ShareReader<V> {
         if (feed == null && !closed.isDone()) {
             isFeedOutdated = false;
             staleAtNanos = host.platform().nanoTime() + MAX_BUFFER_TIME.toNanos();
-            feed = host.openFeed(consumer.typeName(), shareId, layout, offset, consumer.handlesErasures());
+            feed = host.openFeed(
+                    consumer.typeName(),
+                    shareId,
+                    layout,
+                    offset,
+                    consumer.handlesErasures(),
+                    consumer.target().maxBatchSize());
         }
         return feed;
     }
@@ -344,6 +348,11 @@ final class ShareReader<V> {
         return control.currentEvent();
     }
 
+    /** Returns whether the current batch has been passed to the target. */
+    boolean hasStartedTarget() {
+        return isDecoded;
+    }
+
     /** Returns whether the target has moved on from the event with this key to a later one in the current batch. */
     boolean hasMovedPastEvent(String eventKey) {
         EntityEvent<?> current = control.currentEvent();
@@ -405,7 +414,9 @@ final class ShareReader<V> {
 
     /** Stops reading. The event in progress finishes, but no further event starts. */
     synchronized void close() {
-        closed.completeExceptionally(new IllegalStateException("closed"));
+        if (closed.completeExceptionally(new IllegalStateException("closed"))) {
+            inProgress = inProgress.thenRun(() -> consumer.target().release(shareId));
+        }
         cancelFeed();
     }
 

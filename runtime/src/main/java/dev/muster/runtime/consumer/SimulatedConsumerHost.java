@@ -89,6 +89,11 @@ final class SimulatedConsumerHost implements ConsumerHost {
     }
 
     @Override
+    public String clusterName() {
+        return "kit";
+    }
+
+    @Override
     public Platform platform() {
         return node.cluster().scheduler();
     }
@@ -152,7 +157,8 @@ final class SimulatedConsumerHost implements ConsumerHost {
             ShareId shareId,
             @Nullable ShareLayout layout,
             EventOffset stored,
-            boolean includesErasures) {
+            boolean includesErasures,
+            int maxBatchSize) {
         Selection selection = layout == null
                 ? new Selection(typeName, id -> true, includesErasures)
                 : stripeOf(typeName, shareId, includesErasures);
@@ -162,7 +168,7 @@ final class SimulatedConsumerHost implements ConsumerHost {
         return new EventFeed() {
             @Override
             public CompletionStage<List<EntityEvent<Object>>> nextBatch() {
-                return reader.readBatch(layout == null ? 1 : ShareReader.MAX_BATCH_SIZE)
+                return reader.readBatch(layout == null ? 1 : maxBatchSize)
                         .thenApply(elements -> elements.stream()
                                 .map(SimulatedConsumerHost::toEvent)
                                 .toList());

@@ -266,6 +266,16 @@ public final class SimulatedConsumers {
         }
 
         @Override
+        public int maxBatchSize() {
+            return target.maxBatchSize();
+        }
+
+        @Override
+        public void release(ShareId shareId) {
+            target.release(shareId);
+        }
+
+        @Override
         public CompletionStage<?> endRun(String consumerKey) {
             return target.endRun(consumerKey);
         }
