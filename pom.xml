@@ -37,6 +37,7 @@
     <module>sharding</module>
     <module>crdt</module>
     <module>test-support/cassandra-server</module>
+    <module>test-support/kafka-server</module>
     <module>test-support/postgresql-server</module>
     <module>persistence</module>
     <module>runtime</module>
@@ -90,6 +91,7 @@
     <!-- The instrumentation of Jazzer's agent slows down all tests of a module, so this is true only while fuzzing. -->
     <jazzer.hooks>false</jazzer.hooks>
     <jazzer.version>0.30.0</jazzer.version>
+    <kafka.version>4.4.0</kafka.version>
     <lincheck.version>3.7</lincheck.version>
     <logback.version>1.6.6</logback.version>
     <!-- 4.1, like Spring Boot 3.5. Only the modules that use Netty import its BOM, so that the Cassandra server keeps its
@@ -240,6 +242,18 @@
       </dependency>
       <dependency>
         <groupId>dev.muster</groupId>
+        <artifactId>muster-kafka-server</artifactId>
+        <version>${revision}</version>
+        <exclusions>
+          <!-- These dependencies belong only in the broker's own process. -->
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>dev.muster</groupId>
         <artifactId>muster-membership</artifactId>
         <version>${revision}</version>
       </dependency>
@@ -324,6 +338,11 @@
             <artifactId>reactive-streams</artifactId>
           </exclusion>
         </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.kafka</groupId>
+        <artifactId>kafka-clients</artifactId>
+        <version>${kafka.version}</version>
       </dependency>
       <dependency>
         <groupId>org.assertj</groupId>
@@ -1196,6 +1215,7 @@
                 <artifact>muster-build-support</artifact>
                 <artifact>muster-cassandra-server</artifact>
                 <artifact>muster-deploy</artifact>
+                <artifact>muster-kafka-server</artifact>
                 <artifact>muster-kotlin-sample</artifact>
                 <artifact>muster-parent</artifact>
                 <artifact>muster-postgresql-server</artifact>
