@@ -1,5 +1,6 @@
 package dev.muster.runtime;
 
+import dev.muster.runtime.source.Source;
 import dev.muster.crdt.ReplicatedData;
 import dev.muster.entities.foundation.subscription.EntityTopic;
 import dev.muster.entities.foundation.subscription.TopicEntity;
@@ -53,7 +54,7 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>The kit takes the builder that the application starts its nodes with, and runs its entities, workflows, reminders,
- * outbox messages, consumers, schedules, replicated data, locks and cells on three simulated nodes. They are run by the same code as on a real node. Only the
+ * outbox messages, consumers, sources, schedules, replicated data, locks and cells on three simulated nodes. They are run by the same code as on a real node. Only the
  * clock, the threads, the network and the store are replaced, and no port or file is opened. Leader elections and web pages are not simulated.
  *
  * <p>Nothing happens in the background. The application runs only while the test calls {@link #advance} or
@@ -209,6 +210,15 @@ public final class ApplicationKit implements AutoCloseable {
     }
 
     /**
+     * Returns the handle of a source, as {@link Node#source} does. Use {@link #await} to wait for its stages.
+     *
+     * @throws IllegalArgumentException if the application does not declare the source
+     */
+    public Source source(String name) {
+        return DeclaredApplication.sourceOf(run.requireOpenCluster().testNode(), name);
+    }
+
+    /**
      * Returns the locks and semaphores, as {@link Node#locks} does. Code that the application runs, such as a function
      * passed to {@code pipeBlocking}, gets those of its own node, and loses them when that node fails. The test gets
      * those of a node that never fails. Waiting for a lock runs the application.
@@ -298,7 +308,7 @@ public final class ApplicationKit implements AutoCloseable {
     /**
      * Stops injecting faults, and runs the application until everything that is under way has finished: every ask is
      * answered, every outbox is empty, every pipe has completed, every due reminder has fired, every workflow has
-     * ended, and every consumer and subscriber has caught up. It waits for the pauses, timeouts and retries of
+     * ended, and every consumer, source and subscriber has caught up. It waits for the pauses, timeouts and retries of
      * workflows, however long they are, but not for timers and reminders that are not yet due.
      *
      * @throws AssertionError if some work makes no progress for an hour of virtual time. The message says what waits

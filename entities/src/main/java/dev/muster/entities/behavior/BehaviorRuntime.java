@@ -241,7 +241,7 @@ public final class BehaviorRuntime<E extends Entity<E>> implements EntityRuntime
         behavior.handlers().requireUnambiguousHandlers(message);
         attach(
                 write,
-                new OutgoingMessage(0, receiver.entityName(), receiver.encodeRequest(message), "")
+                new OutgoingMessage(0, receiver.entityName(), receiver.encodeRequest(message), receiver.tag())
                         .withContext(receiver.contextToSend()));
     }
 

@@ -1,5 +1,6 @@
 package dev.muster.entities.behavior;
 
+import dev.muster.entities.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.entities.delivery.DeliveryEntry;
 import dev.muster.entities.foundation.request.ActivationTell;
 import dev.muster.entities.foundation.request.RequestDelivery;
@@ -589,6 +590,16 @@ public final class EntityBehavior {
     public @Nullable List<BehaviorOutput> receiveRejection(
             String tag, Object message, @Nullable String code, String reason, RequestOutcome outcome) {
         return runResponseHandler(message, handlers.findRejectionHandler(tag, message, code, reason, outcome));
+    }
+
+    /** Returns the entity's handler for the rejection of a message, if it is an {@link OutboxObserver} that has one. */
+    public @Nullable Supplier<List<BehaviorOutput>> findObserverHandler(OutgoingMessage message, String reason) {
+        if (!(entity instanceof OutboxObserver observer) || message.tag().isEmpty()) {
+            return null;
+        }
+        return () -> Objects.requireNonNull(runResponseHandler(
+                message.message(),
+                () -> observer.onTaggedMessageRejected(message.tag(), message.describeReceiver(), reason)));
     }
 
     private @Nullable List<BehaviorOutput> runResponseHandler(Object message, @Nullable Supplier<Effect<?>> handler) {

@@ -31,6 +31,11 @@ public interface OutboxTarget {
     /** Returns the context of a message that the calling thread sends now. */
     RequestContext contextToSend();
 
+    /** Returns the text that is stored with the message but not sent, for an {@link OutboxObserver}. */
+    default String tag() {
+        return "";
+    }
+
     /**
      * Encodes a request to this entity for storage in the sender's outbox.
      *

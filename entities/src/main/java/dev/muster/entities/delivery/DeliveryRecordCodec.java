@@ -267,7 +267,7 @@ public final class DeliveryRecordCodec {
                         in.readVarint(),
                         WireFields.readEntityName(in),
                         WireFields.readEncoded(in),
-                        WireFields.readName(in));
+                        in.readString(Integer.MAX_VALUE)); // A source's tag contains a whole record.
             case SETTLED -> new MessageSettled(in.readVarint());
             case SENDER_EVICTED -> new SenderEvicted(WireFields.readOrigin(in));
             case EVICTION_WATERMARK -> new EvictionWatermark(in.readVarint());

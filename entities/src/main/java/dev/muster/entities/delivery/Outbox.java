@@ -78,6 +78,9 @@ public final class Outbox {
             new PriorityQueue<>((left, right) -> Long.signum(left.retryAtNanos - right.retryAtNanos));
 
     private long totalBytes;
+
+    /** The part of {@link #totalBytes} that belongs to the {@link #repliedNumbers}. */
+    private long repliedBytes;
     /** The earliest time at which another write may exceed the overflow limit. Every reply resets it. */
     private long nextOverflowMillis;
     /** The numbers of the messages whose replies have arrived but are not stored yet. */
@@ -143,10 +146,11 @@ public final class Outbox {
             lastOrphanedNumber = orphans.lastNumber();
         } else if (entry instanceof MessageSettled settled) {
 
-            repliedNumbers.remove(settled.number());
+            boolean wasReplied = repliedNumbers.remove(settled.number());
             OutgoingMessage message = unsettled.remove(settled.number());
             if (message != null) {
                 totalBytes -= estimatedBytesOf(message);
+                repliedBytes -= wasReplied ? estimatedBytesOf(message) : 0;
                 dequeue(message);
             }
         }
@@ -160,7 +164,7 @@ public final class Outbox {
     }
 
     private static long estimatedBytesOf(OutgoingMessage message) {
-        return 100L + message.message().cbor().size();
+        return 100L + message.message().cbor().size() + message.tag().length();
     }
 
     /** Returns whether these messages fit. An empty outbox accepts messages of any size. */
@@ -305,7 +309,7 @@ public final class Outbox {
      * sent.
      */
     public void onReply(OutgoingMessage message) {
-        repliedNumbers.add(message.number());
+        repliedBytes += repliedNumbers.add(message.number()) ? estimatedBytesOf(message) : 0;
         dequeue(message);
     }
 
@@ -433,6 +437,11 @@ public final class Outbox {
     /** Returns the number of messages whose reply has not arrived yet. */
     public int unansweredCount() {
         return unsettled.size() - repliedNumbers.size();
+    }
+
+    /** Returns the approximate size of the messages whose reply has not arrived yet. */
+    public long unansweredBytes() {
+        return totalBytes - repliedBytes;
     }
 
     /** Returns whether the sender of a message has been erased since. */

@@ -1,5 +1,7 @@
 package dev.muster.entities.outbox;
 
+import java.util.Optional;
+import java.util.Comparator;
 import dev.muster.entities.behavior.DeliveryTracker;
 import dev.muster.entities.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.entities.delivery.DeliveryEntry.Reminder;
@@ -106,6 +108,14 @@ public final class FailedAttempts {
     public OverdueItem find(String entityId, String key) {
         Map<String, OverdueItem> items = itemsByEntity.get(entityId);
         return items == null ? null : items.get(key);
+    }
+
+    /** Describes an entity's oldest message that keeps failing. A move or a lost reply fails only one or two attempts. */
+    Optional<String> describeOldestFailing(String entityId) {
+        return itemsByEntity.getOrDefault(entityId, Map.of()).values().stream()
+                .filter(item -> item.attempts() > 2)
+                .min(Comparator.comparingLong(OverdueItem::number))
+                .map(item -> item.label() + " keeps failing: " + item.lastFailure());
     }
 
     public boolean contains(String entityId) {

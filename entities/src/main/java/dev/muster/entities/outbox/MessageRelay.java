@@ -1,5 +1,6 @@
 package dev.muster.entities.outbox;
 
+import dev.muster.entities.behavior.OutboxObserver;
 import dev.muster.entities.behavior.DeliveryTracker;
 import dev.muster.entities.behavior.MessageForwarder;
 import dev.muster.entities.behavior.OutboxController;
@@ -214,10 +215,17 @@ public final class MessageRelay implements EntityFeature {
         removeResolvedFailures();
     }
 
-    /** Forgets the attempts at the messages, calls and reminders that are no longer pending. */
+    /** Forgets the attempts at the messages, calls and reminders that are no longer pending, and reports the rest. */
     private void removeResolvedFailures() {
         progress.failedAttempts().removeResolved(mailbox.entityId(), tracker);
-        progress.callAttempts().removeSettled(mailbox.entityId(), tracker.outbox());
+        Outbox outbox = tracker.outbox();
+        progress.callAttempts().removeSettled(mailbox.entityId(), outbox);
+        if (outbox != null && instance.behavior().entity() instanceof OutboxObserver observer) {
+            observer.onOutboxChanged(
+                    outbox.unansweredCount(),
+                    outbox.unansweredBytes(),
+                    () -> progress.failedAttempts().describeOldestFailing(mailbox.entityId()));
+        }
     }
 
     /** Hands the delivery progress to the next instance. */

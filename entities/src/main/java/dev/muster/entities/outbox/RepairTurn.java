@@ -1,5 +1,6 @@
 package dev.muster.entities.outbox;
 
+import java.util.function.Supplier;
 import dev.muster.entities.behavior.BehaviorOutput;
 import dev.muster.entities.behavior.EntityBehavior;
 import dev.muster.entities.delivery.DeliveryEntry.OutgoingMessage;
@@ -106,7 +107,10 @@ final class RepairTurn extends Turn {
     /** Returns null if the entity has no handler for the rejection. */
     private @Nullable List<BehaviorOutput> runRejectionHandler(OutgoingMessage message) {
         EntityBehavior behavior = instance.behavior();
-        if (!behavior.handlers().hasResponseHandlers()) {
+        Supplier<List<BehaviorOutput>> ofObserver = behavior.findObserverHandler(message, RepairCommand.DISCARD_REASON);
+        if (ofObserver != null) {
+            return runHandler(ReplyTurn.Answer.class, message.trace(), message.context(), ofObserver);
+        } else if (!behavior.handlers().hasResponseHandlers()) {
             return null;
         }
         Object request = typeContext.outboxSender().decodeMessage(message);

@@ -1,5 +1,7 @@
 package dev.muster.entities.outbox;
 
+import java.util.function.Supplier;
+import dev.muster.entities.behavior.OutboxObserver;
 import dev.muster.entities.behavior.BehaviorOutput;
 import dev.muster.entities.behavior.EntityBehavior;
 import dev.muster.entities.behavior.HandlerRegistry;
@@ -67,12 +69,20 @@ final class ReplyTurn extends Turn {
         } else if (failure instanceof RequestRejected rejected) {
             String code = rejected.code().orElse(null);
             String reason = String.valueOf(rejected.getMessage());
-            if (!tryRunHandler(
+            Supplier<List<BehaviorOutput>> ofObserver = behavior.findObserverHandler(message, reason);
+            if (ofObserver != null) {
+                List<BehaviorOutput> outputs =
+                        runHandler(Answer.class, message.trace(), message.context(), ofObserver);
+                relay.tracker().beginReply(message);
+                perform(outputs);
+            } else if (!tryRunHandler(
                     request -> behavior.receiveRejection(message.tag(), request, code, reason, rejected.outcome()))) {
                 String advice = outbox.isOrphaned(message)
                         ? "its sender has been erased"
                         : relay.isForwarder()
                                 ? "the consumer skips it and continues"
+                                : behavior.entity() instanceof OutboxObserver
+                                ? "the source has no dead letters for it, and continues"
                                 : "register a handler with onRejected(...) to react to this";
                 instance().mailbox().entities().counters().unhandledRejections.increment();
                 // Each is logged, because nothing else remains of the stored message.

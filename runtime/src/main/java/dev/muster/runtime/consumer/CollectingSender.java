@@ -1,5 +1,6 @@
 package dev.muster.runtime.consumer;
 
+import java.util.function.Consumer;
 import dev.muster.membership.marker.GuardedBy;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.sharding.Entity;
@@ -11,12 +12,12 @@ import java.util.Objects;
 import java.util.function.BiConsumer;
 
 /**
- * A {@link Sender} that collects the messages that a consumer's function sends for one event. Thread safe, because the
+ * A {@link Sender} that collects the messages that a function sends for one event or record. Thread safe, because the
  * function may send from other threads and wait for them.
  */
-final class CollectingSender<M> implements Sender {
+public final class CollectingSender<M> implements Sender {
     /** Validates a message and converts it to the form in which it is collected. */
-    interface Converter<M> {
+    public interface Converter<M> {
         <E extends Entity<E>> M convert(Class<E> type, String id, Request<E, ?> message, RequestContext context);
     }
 
@@ -35,9 +36,15 @@ final class CollectingSender<M> implements Sender {
     /** Runs a consumer's function for one event and returns the messages that it sent. */
     static <V, M> List<M> collectMessages(
             BiConsumer<? super EntityEvent<V>, ? super Sender> function, EntityEvent<V> event, Converter<M> converter) {
-        CollectingSender<M> sender = new CollectingSender<>(converter, RequestContext.of(event.context()));
+        return collectMessages(to -> function.accept(event, to), RequestContext.of(event.context()), converter);
+    }
+
+    /** Runs a function and returns the messages that it sent, which by default have the given context. */
+    public static <M> List<M> collectMessages(
+            Consumer<Sender> function, RequestContext context, Converter<M> converter) {
+        CollectingSender<M> sender = new CollectingSender<>(converter, context);
         try {
-            function.accept(event, sender);
+            function.accept(sender);
         } finally {
             sender.close();
         }
@@ -68,7 +75,7 @@ final class CollectingSender<M> implements Sender {
     private synchronized <E extends Entity<E>> void collect(
             Class<E> type, String id, Request<E, ?> message, RequestContext context) {
         if (isClosed) {
-            throw new IllegalStateException("a consumer must send its messages before its function returns");
+            throw new IllegalStateException("a consumer or a source must send its messages before its function returns");
         }
         messages.add(
                 converter.convert(type, id, Objects.requireNonNull(message, "the message must not be null"), context));

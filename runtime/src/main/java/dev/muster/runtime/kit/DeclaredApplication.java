@@ -2,6 +2,8 @@ package dev.muster.runtime.kit;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
+import dev.muster.runtime.source.SimulatedSources;
+import dev.muster.runtime.source.Source;
 import dev.muster.entities.foundation.request.SuspendedSenders;
 import dev.muster.runtime.ReadyNode;
 import dev.muster.runtime.StartFailure;
@@ -37,6 +39,7 @@ public final class DeclaredApplication implements SimulatedApplication {
     private final Config config;
     private final Map<String, Set<String>> queriesByType;
     private final SimulatedConsumers consumers;
+    private final SimulatedSources sources;
     private final ScheduleFeature schedules;
     private final Map<ViewDefinition<?>, TableName> viewTables;
     private final Map<SimulatedNode, SimulatedCoordination> coordinationByNode = new LinkedHashMap<>();
@@ -66,6 +69,8 @@ public final class DeclaredApplication implements SimulatedApplication {
         declaredTypes.addAll(schedules.entityTypes());
         this.queriesByType = ApiDefinition.findQueries(declarations.apis());
         this.consumers = new SimulatedConsumers(declarations.consumers());
+        this.sources = new SimulatedSources(
+                declarations.sources(), String.valueOf(declarations.settings().get("muster.cluster-name")));
         try {
             this.config = KitSettings.read(declarations.settings());
             StoreChecks.validateConfig(config, declarations.entityTypes());
@@ -91,6 +96,7 @@ public final class DeclaredApplication implements SimulatedApplication {
     public List<EntityType<?>> entityTypes(SimulatedNode node) {
         List<EntityType<?>> types = new ArrayList<>(declaredTypes);
         types.addAll(consumers.entityTypes(node));
+        types.addAll(sources.entityTypes(node));
         if (declarations.hasCoordination()) {
             SimulatedCoordination coordination = new SimulatedCoordination(node);
             coordinationByNode.put(node, coordination);
@@ -110,6 +116,11 @@ public final class DeclaredApplication implements SimulatedApplication {
             throw new IllegalStateException("locks and cells need coordination() on the application's builder");
         }
         return coordination;
+    }
+
+    /** Returns the handle of a source of a node's release. */
+    public static Source sourceOf(SimulatedNode node, String name) {
+        return ((DeclaredApplication) node.application()).sources.sourcesOf(node).getSource(name);
     }
 
     /** Returns the query of a view of a node's release. */
@@ -136,6 +147,7 @@ public final class DeclaredApplication implements SimulatedApplication {
         views.onNodeStarted(node, viewTables);
         SimulatedReplication.ifUsed(node.cluster()).ifPresent(data -> data.onNodeStarted(node));
         schedules.start(node);
+        sources.onNodeStarted(node);
         declarations.readyCallbacks().forEach(callback -> startReadyCallback(node, callback));
     }
 
@@ -160,12 +172,14 @@ public final class DeclaredApplication implements SimulatedApplication {
 
     @Override
     public void onNodeStopped(SimulatedNode node) {
+        sources.onNodeStopped(node);
         SimulatedReplication.ifUsed(node.cluster()).ifPresent(data -> data.onNodeStopped(node));
     }
 
     @Override
     public List<String> describeUnfinishedWork() {
         List<String> work = new ArrayList<>(consumers.describeUnfinishedWork());
+        work.addAll(sources.describeUnfinishedWork());
         if (views != null) {
             work.addAll(views.describeUnfinishedWork());
         }
@@ -187,6 +201,6 @@ public final class DeclaredApplication implements SimulatedApplication {
 
     @Override
     public boolean isAlwaysWaiting(String typeName) {
-        return SimulatedConsumers.isShareType(typeName);
+        return SimulatedConsumers.isShareType(typeName) || SimulatedSources.isPartitionType(typeName);
     }
 }

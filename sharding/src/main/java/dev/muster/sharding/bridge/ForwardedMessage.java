@@ -1,5 +1,6 @@
 package dev.muster.sharding.bridge;
 
+import dev.muster.sharding.Persisted;
 import dev.muster.entities.behavior.OutboxTarget;
 import dev.muster.entities.foundation.request.ContextText;
 import dev.muster.entities.foundation.request.EntityName;
@@ -36,10 +37,16 @@ public record ForwardedMessage(String type, String id, String name, byte[] value
      */
     public static <E extends Entity<E>> ForwardedMessage of(
             EntityRef<E> to, Request<E, ?> request, RequestContext context) {
+        return of(Forwarder.TYPE_NAME, to, request, context);
+    }
+
+    /** Like {@link #of(EntityRef, Request, RequestContext)}, for a message that another type of entity stores. */
+    public static <E extends Entity<E>> ForwardedMessage of(
+            String senderType, EntityRef<E> to, Request<E, ?> request, RequestContext context) {
         OutboxTarget receiver = (OutboxTarget) to;
         EncodedValue encoded = receiver.encodeRequest(request);
         // The forwarder may run on a node of another release, and passes the bytes on without converting them.
-        receiver.requireReadable(WireNames.nameOf(Forwarder.class), encoded);
+        receiver.requireReadable(senderType, encoded);
         return new ForwardedMessage(
                 receiver.entityName().type() + (context.isEmpty() ? "" : "\n" + ContextText.encode(context)),
                 receiver.entityName().id(),
@@ -59,12 +66,10 @@ public record ForwardedMessage(String type, String id, String name, byte[] value
         CodecRoundTrip.roundTripRequest(type, request);
     }
 
-    /**
-     * Returns a reference to the receiver for use with {@code thenSend}. It ignores the request passed to
-     * {@code thenSend} and sends this message's encoded request instead.
-     */
-    EntityRef<Forwarder> toReceiverRef() {
-        return new PreEncodedRef(this);
+    /** Adds this message to the outbox of a write, with a {@linkplain OutboxTarget#tag tag} that may be empty. */
+    public void addTo(Persisted<?> write, String tag) {
+        // The reference ignores the request, and returns the encoded one.
+        write.thenSend(new PreEncodedRef(this, tag), new Forwarder.Reached());
     }
 
     public RequestContext context() {
@@ -83,7 +88,7 @@ public record ForwardedMessage(String type, String id, String name, byte[] value
         return name + " to " + typeName() + " [" + id + "]";
     }
 
-    private record PreEncodedRef(ForwardedMessage forwarded) implements EntityRef<Forwarder>, OutboxTarget {
+    private record PreEncodedRef(ForwardedMessage forwarded, String tag) implements EntityRef<Forwarder>, OutboxTarget {
         @Override
         public EntityName entityName() {
             return new EntityName(forwarded.typeName(), forwarded.id());

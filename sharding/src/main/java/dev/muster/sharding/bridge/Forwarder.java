@@ -50,7 +50,7 @@ public final class Forwarder extends DurableEntity<Forwarder, Forwarder.Position
             }
             Persisted<Position> next = save(forward.at());
             for (ForwardedMessage forwarded : forward.letters()) {
-                next = next.thenSend(forwarded.toReceiverRef(), forward);
+                forwarded.addTo(next, "");
             }
             return next.thenDone();
         });

@@ -1,0 +1,308 @@
+package dev.muster.runtime.source;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.muster.runtime.ApplicationKit;
+import dev.muster.runtime.Node;
+import dev.muster.runtime.consumer.Sender;
+import dev.muster.sharding.RequestRejected;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+@Tag("extended")
+class SourcesTest {
+    private final TestLog log = new TestLog(1);
+    private final List<DeadLetter> letters = new ArrayList<>();
+    private final DeadLetters deadLetters = letter -> CompletableFuture.completedFuture(letters.add(letter));
+    private String brokenWallet = "";
+    private ApplicationKit app;
+
+    @AfterEach
+    void closeKit() {
+        app.close();
+    }
+
+    @Test
+    void a_record_is_delivered_without_a_polling_delay() {
+        start(Start.EARLIEST, Wallet::route);
+        app.settle();
+        app.advance(Duration.ofDays(30));
+
+        log.append("ann", "1");
+        app.advance(Duration.ofMillis(100));
+
+        assertThat(paid("ann")).containsExactly("1");
+    }
+
+    @Test
+    void the_start_applies_once_and_new_partitions_are_read_from_their_beginning() {
+        log.append("b", "old");
+        start(Start.LATEST, Wallet::route);
+        app.settle();
+
+        app.restart();
+        log.addPartitions(1);
+        log.append("a", "in the new partition");
+        log.append("b", "new");
+        app.settle();
+
+        assertThat(paid("a")).containsExactly("in the new partition");
+        assertThat(paid("b")).containsExactly("new");
+    }
+
+    @Test
+    void a_failing_record_stalls_its_partition_until_it_is_skipped() {
+        append("1", "poison", "2");
+        start(Start.EARLIEST, Wallet::route);
+
+        PartitionStatus stalled = statusAfterAMinute();
+        assertThat(paid("ann")).containsExactly("1");
+        assertThat(stalled.stall().orElseThrow()).contains("offset 1", "poison");
+        assertThat(stalled.lag()).contains(2L);
+        assertThatThrownBy(app::settle).hasMessageContaining("the function fails for offset 1");
+
+        assertThat(app.await(source().skip("0", stalled.position()))).isTrue();
+        assertThat(app.await(source().skip("0", stalled.position()))).isFalse();
+        app.settle();
+        assertThat(paid("ann")).containsExactly("1", "2");
+    }
+
+    @Test
+    void a_release_resolves_a_failing_record() {
+        append("unreadable", "1");
+        start(Start.EARLIEST, Wallet::route);
+        assertThat(statusAfterAMinute().stall().orElseThrow()).contains("not a payment");
+
+        app.switchTo(wallets()
+                .source(
+                        "payments",
+                        log.from(Start.LATEST),
+                        (record, to) -> to.send(Wallet.class, record.key(), new Wallet.Pay(record.text()))));
+        app.settle();
+
+        assertThat(paid("ann")).containsExactly("unreadable", "1");
+    }
+
+    @Test
+    void a_function_that_blocks_stalls_its_record() {
+        append("1", "slow", "2");
+        List<PartitionStatus> whileBlocked = new ArrayList<>();
+        start(Start.EARLIEST, (record, to) -> {
+            if (record.text().equals("slow") && whileBlocked.isEmpty()) {
+                app.advance(Duration.ofMinutes(1));
+                whileBlocked.add(statusAfterAMinute());
+            }
+            Wallet.route(record, to);
+        });
+
+        app.settle();
+
+        assertThat(whileBlocked.get(0).stall().orElseThrow()).contains("offset 1", "not returned within a minute");
+        assertThat(paid("ann")).containsExactly("1", "slow", "2");
+    }
+
+    @Test
+    void a_healthy_partition_cannot_be_skipped() {
+        start(Start.EARLIEST, Wallet::route);
+        String position = statusAfterAMinute().position();
+
+        assertThatThrownBy(() -> app.await(source().skip("0", position)))
+                .hasCauseInstanceOf(IllegalStateException.class)
+                .hasMessageContaining("is not stalled");
+    }
+
+    @Test
+    void records_that_retention_has_deleted_stall_their_partition() {
+        start(Start.EARLIEST, Wallet::route);
+        app.settle();
+        app.await(source().pause());
+        append("1", "2", "3");
+        log.trim(0, 2);
+        app.await(source().resume());
+
+        PartitionStatus stalled = statusAfterAMinute();
+        assertThat(stalled.stall().orElseThrow()).contains("offsets 0 to 1");
+        assertThat(paid("ann")).isEmpty();
+
+        app.await(source().skip("0", stalled.position()));
+        app.settle();
+        assertThat(paid("ann")).containsExactly("3");
+    }
+
+    @Test
+    void the_stall_of_an_idle_partition_ends_with_the_outage() {
+        start(Start.EARLIEST, Wallet::route);
+        app.settle();
+
+        log.setAvailable(false);
+        assertThat(statusAfterAMinute().stall().orElseThrow()).contains("unavailable");
+        log.setAvailable(true);
+
+        assertThat(statusAfterAMinute().stall()).isEmpty();
+    }
+
+    @Test
+    void a_failing_receiver_is_shown_and_stops_the_intake_at_a_full_outbox() {
+        brokenWallet = "ann";
+        IntStream.range(0, 1200).forEach(number -> append("" + number));
+        start(Start.EARLIEST, Wallet::route);
+
+        PartitionStatus status = statusAfterAMinute();
+        assertThat(status.stall().orElseThrow()).contains("ann", "the wallet is broken");
+        assertThat(status.isSkippable()).isFalse();
+        assertThat(status.pendingMessages()).isEqualTo(1000);
+        assertThat(status.lag()).contains(200L);
+
+        brokenWallet = "";
+        app.settle();
+        assertThat(paid("ann")).isEqualTo(IntStream.range(0, 1200).mapToObj(String::valueOf).toList());
+    }
+
+    @Test
+    void large_messages_fill_the_outbox_sooner() {
+        brokenWallet = "ann";
+        IntStream.range(0, 30).forEach(number -> append("x".repeat(100_000)));
+        start(Start.EARLIEST, Wallet::route);
+
+        assertThat(statusAfterAMinute().pendingMessages()).isBetween(4, 9);
+    }
+
+    @Test
+    void a_record_may_send_more_messages_than_an_outbox_holds() {
+        append("1", "2");
+        start(Start.EARLIEST, (record, to) -> IntStream.range(0, 1100)
+                .forEach(number -> to.send(Wallet.class, "w" + number % 100, new Wallet.Pay(record.text()))));
+
+        app.settle();
+
+        assertThat(paid("w99")).hasSize(22).isSorted();
+    }
+
+    @Test
+    void unreadable_and_rejected_records_become_dead_letters_with_their_contents() {
+        List<LogRecord.Header> headers =
+                List.of(new LogRecord.Header("é,", new byte[] {-1}), new LogRecord.Header("", null));
+        byte[] value = ("rejected" + "x".repeat(5000)).getBytes(UTF_8);
+        LogRecord keyless = log.append(0, Instant.ofEpochMilli(7), null, new byte[0], headers);
+        LogRecord rejected = log.append(0, Instant.EPOCH, "ann".getBytes(UTF_8), value, headers);
+        append("1");
+        brokenWallet = "ann";
+        app = ApplicationKit.of(wallets().source("payments", log.from(Start.EARLIEST), Wallet::route, deadLetters), 1);
+        app.advance(Duration.ofSeconds(30));
+
+        app.restart();
+        brokenWallet = "";
+        app.settle();
+
+        assertThat(letters.stream().map(DeadLetter::record).toList())
+                .usingRecursiveComparison()
+                .isEqualTo(List.of(keyless, rejected));
+        assertThat(letters.get(1).rejectedBy().orElseThrow()).contains("Wallet", "ann");
+        assertThat(letters.get(1).reason()).isEqualTo("no funds");
+        assertThat(paid("ann")).containsExactly("1");
+    }
+
+    @Test
+    void a_dead_letter_that_is_too_large_keeps_its_offset() {
+        append("unreadable" + "x".repeat(5 << 20));
+        app = ApplicationKit.of(wallets().source("payments", log.from(Start.EARLIEST), Wallet::route, deadLetters), 1);
+
+        app.settle();
+
+        assertThat(letters).singleElement().matches(letter -> letter.record().valueBytes() == null);
+    }
+
+    @Test
+    void a_dead_letter_that_is_refused_stays_pending() {
+        append("unreadable");
+        DeadLetters refusing = letter -> {
+            throw new RequestRejected("full");
+        };
+        app = ApplicationKit.of(wallets().source("payments", log.from(Start.EARLIEST), Wallet::route, refusing), 1);
+
+        PartitionStatus status = statusAfterAMinute();
+
+        assertThat(status.pendingMessages()).isOne();
+        assertThat(status.stall().orElseThrow()).contains("the dead letters have failed", "full");
+    }
+
+    @Test
+    void a_pause_outlasts_a_restart_and_covers_new_partitions() {
+        start(Start.EARLIEST, Wallet::route);
+        app.settle();
+
+        app.await(source().pause());
+        log.addPartitions(1);
+        log.append("a", "1");
+        log.append("b", "2");
+        app.restart();
+        app.advance(Duration.ofMinutes(1));
+        assertThat(app.ids(Wallet.class)).isEmpty();
+
+        app.await(source().resume());
+        app.settle();
+        assertThat(app.ids(Wallet.class)).containsExactly("a", "b");
+    }
+
+    @Test
+    void a_reset_reads_the_records_from_a_time_again() {
+        for (int second = 0; second < 3; second++) {
+            log.append(0, Instant.ofEpochSecond(second), "ann".getBytes(UTF_8), ("" + second).getBytes(UTF_8), List.of());
+        }
+        start(Start.EARLIEST, Wallet::route);
+        app.settle();
+        Start time = Start.at(Instant.ofEpochSecond(1));
+
+        assertThat(app.await(source().previewReset(time))).isEqualTo(Map.of("0", 2L));
+        app.await(source().reset(time));
+        assertThat(app.await(source().status()).isPaused()).isTrue();
+        app.await(source().resume());
+        app.settle();
+
+        assertThat(paid("ann")).containsExactly("0", "1", "2", "1", "2");
+    }
+
+    @Test
+    void a_start_that_the_log_cannot_resolve_is_reported() {
+        start(new Start() {}, Wallet::route);
+
+        assertThatThrownBy(app::settle).hasMessageContaining("cannot start from");
+        assertThat(app.await(source().status()).failure()).isPresent();
+    }
+
+    private Node.Builder wallets() {
+        return Node.named("wallets").entity(Wallet.class, () -> new Wallet(id -> id.equals(brokenWallet)));
+    }
+
+    private void start(Start start, BiConsumer<LogRecord, Sender> function) {
+        app = ApplicationKit.of(wallets().source("payments", log.from(start), function), 1);
+    }
+
+    private void append(String... texts) {
+        List.of(texts).forEach(text -> log.append("ann", text));
+    }
+
+    private Source source() {
+        return app.source("payments");
+    }
+
+    private PartitionStatus statusAfterAMinute() {
+        app.advance(Duration.ofMinutes(1));
+        return app.await(source().status()).partitions().get(0);
+    }
+
+    private List<String> paid(String id) {
+        return app.events(Wallet.class, id).stream().map(event -> ((Wallet.Paid) event).text()).toList();
+    }
+}
