@@ -1,6 +1,5 @@
 package dev.muster.runtime;
 
-import dev.muster.runtime.source.Source;
 import dev.muster.crdt.ReplicatedData;
 import dev.muster.entities.foundation.subscription.EntityTopic;
 import dev.muster.entities.foundation.subscription.TopicEntity;
@@ -15,6 +14,7 @@ import dev.muster.runtime.kit.SeedExplorer;
 import dev.muster.runtime.kit.SeedRun;
 import dev.muster.runtime.kit.SimulatedReplication;
 import dev.muster.runtime.kit.TraceFormat;
+import dev.muster.runtime.source.Source;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.EventSourcedEntity;

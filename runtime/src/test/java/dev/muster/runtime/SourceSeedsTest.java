@@ -114,7 +114,8 @@ class SourceSeedsTest {
         void append(RandomGenerator random) {
             for (int left = random.nextInt(4); left > 0; left--) {
                 int kind = random.nextInt(30);
-                String text = kind < 3 ? List.of("unreadable", "rejected", "poison").get(kind) : "paid";
+                String text =
+                        kind < 3 ? List.of("unreadable", "rejected", "poison").get(kind) : "paid";
                 appended.add(log.append(KEYS.get(random.nextInt(KEYS.size())), text + appended.size()));
             }
         }
@@ -147,7 +148,8 @@ class SourceSeedsTest {
 
         void disturb(ApplicationKit app) {
             Source source = app.source("payments");
-            LogRecord some = appended.isEmpty() ? null : appended.get(app.random().nextInt(appended.size()));
+            LogRecord some =
+                    appended.isEmpty() ? null : appended.get(app.random().nextInt(appended.size()));
             int partition = some == null ? 0 : Integer.parseInt(some.partition());
             long offset = some == null ? 0 : some.offset();
             switch (app.random().nextInt(24)) {
@@ -223,7 +225,8 @@ class SourceSeedsTest {
                 outcomes.addAll(paid);
                 for (PartitionStatus partition : status.partitions()) {
                     List<String> inLog = appended.stream()
-                            .filter(each -> each.key().equals(key) && each.partition().equals(partition.partition()))
+                            .filter(each ->
+                                    each.key().equals(key) && each.partition().equals(partition.partition()))
                             .map(LogRecord::text)
                             .toList();
                     assertThat(paid.stream().filter(inLog::contains).toList())
@@ -234,7 +237,8 @@ class SourceSeedsTest {
             assertThat(outcomes).allMatch(text -> text.startsWith("paid"));
             for (DeadLetter letter : deadLetters.values()) {
                 count("dead letter");
-                assertThat(letter.record().text()).startsWith(letter.rejectedBy().isPresent() ? "rejected" : "unreadable");
+                assertThat(letter.record().text())
+                        .startsWith(letter.rejectedBy().isPresent() ? "rejected" : "unreadable");
                 outcomes.add(letter.record().text());
             }
             assertThat(outcomes).doesNotHaveDuplicates();
@@ -242,7 +246,10 @@ class SourceSeedsTest {
             List<String> lost = new ArrayList<>();
             for (LogRecord record : appended) {
                 String text = record.text();
-                boolean wasSkipped = status.partitions().get(Integer.parseInt(record.partition())).skips() > 0
+                boolean wasSkipped = status.partitions()
+                                        .get(Integer.parseInt(record.partition()))
+                                        .skips()
+                                > 0
                         && (deleted.contains(text) || text.startsWith("poison"));
                 if (!outcomes.contains(text) && !wasSkipped && !vanished.contains(text)) {
                     lost.add(text);

@@ -1,7 +1,7 @@
 package dev.muster.entities.behavior;
 
-import dev.muster.entities.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.entities.delivery.DeliveryEntry;
+import dev.muster.entities.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.entities.foundation.request.ActivationTell;
 import dev.muster.entities.foundation.request.RequestDelivery;
 import dev.muster.entities.foundation.subscription.FollowedSource;

@@ -1,7 +1,5 @@
 package dev.muster.entities.outbox;
 
-import java.util.Optional;
-import java.util.Comparator;
 import dev.muster.entities.behavior.DeliveryTracker;
 import dev.muster.entities.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.entities.delivery.DeliveryEntry.Reminder;
@@ -12,7 +10,9 @@ import dev.muster.entities.entity.RequestRejector;
 import dev.muster.entities.foundation.request.EntityName;
 import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.UnserializableMessage;
+import java.util.Comparator;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;

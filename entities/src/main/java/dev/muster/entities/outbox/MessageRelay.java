@@ -1,9 +1,9 @@
 package dev.muster.entities.outbox;
 
-import dev.muster.entities.behavior.OutboxObserver;
 import dev.muster.entities.behavior.DeliveryTracker;
 import dev.muster.entities.behavior.MessageForwarder;
 import dev.muster.entities.behavior.OutboxController;
+import dev.muster.entities.behavior.OutboxObserver;
 import dev.muster.entities.behavior.ProcessState;
 import dev.muster.entities.delivery.DeliveryEntry.HandledMessage;
 import dev.muster.entities.delivery.DeliveryEntry.OutgoingMessage;

@@ -1,6 +1,5 @@
 package dev.muster.entities.outbox;
 
-import java.util.function.Supplier;
 import dev.muster.entities.behavior.BehaviorOutput;
 import dev.muster.entities.behavior.EntityBehavior;
 import dev.muster.entities.delivery.DeliveryEntry.OutgoingMessage;
@@ -18,6 +17,7 @@ import dev.muster.entityapi.protocol.ProcessType;
 import dev.muster.sharding.RequestOutcome;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**

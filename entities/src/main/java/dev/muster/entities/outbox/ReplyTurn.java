@@ -1,10 +1,9 @@
 package dev.muster.entities.outbox;
 
-import java.util.function.Supplier;
-import dev.muster.entities.behavior.OutboxObserver;
 import dev.muster.entities.behavior.BehaviorOutput;
 import dev.muster.entities.behavior.EntityBehavior;
 import dev.muster.entities.behavior.HandlerRegistry;
+import dev.muster.entities.behavior.OutboxObserver;
 import dev.muster.entities.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.entities.delivery.Outbox;
 import dev.muster.entities.entity.EntityFailure;
@@ -22,6 +21,7 @@ import dev.muster.sharding.RequestRejected;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -71,8 +71,7 @@ final class ReplyTurn extends Turn {
             String reason = String.valueOf(rejected.getMessage());
             Supplier<List<BehaviorOutput>> ofObserver = behavior.findObserverHandler(message, reason);
             if (ofObserver != null) {
-                List<BehaviorOutput> outputs =
-                        runHandler(Answer.class, message.trace(), message.context(), ofObserver);
+                List<BehaviorOutput> outputs = runHandler(Answer.class, message.trace(), message.context(), ofObserver);
                 relay.tracker().beginReply(message);
                 perform(outputs);
             } else if (!tryRunHandler(
@@ -82,8 +81,8 @@ final class ReplyTurn extends Turn {
                         : relay.isForwarder()
                                 ? "the consumer skips it and continues"
                                 : behavior.entity() instanceof OutboxObserver
-                                ? "the source has no dead letters for it, and continues"
-                                : "register a handler with onRejected(...) to react to this";
+                                        ? "the source has no dead letters for it, and continues"
+                                        : "register a handler with onRejected(...) to react to this";
                 instance().mailbox().entities().counters().unhandledRejections.increment();
                 // Each is logged, because nothing else remains of the stored message.
                 LOG.warn(

@@ -1,6 +1,5 @@
 package dev.muster.runtime.consumer;
 
-import java.util.function.Consumer;
 import dev.muster.membership.marker.GuardedBy;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.sharding.Entity;
@@ -10,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 /**
  * A {@link Sender} that collects the messages that a function sends for one event or record. Thread safe, because the
@@ -75,7 +75,8 @@ public final class CollectingSender<M> implements Sender {
     private synchronized <E extends Entity<E>> void collect(
             Class<E> type, String id, Request<E, ?> message, RequestContext context) {
         if (isClosed) {
-            throw new IllegalStateException("a consumer or a source must send its messages before its function returns");
+            throw new IllegalStateException(
+                    "a consumer or a source must send its messages before its function returns");
         }
         messages.add(
                 converter.convert(type, id, Objects.requireNonNull(message, "the message must not be null"), context));

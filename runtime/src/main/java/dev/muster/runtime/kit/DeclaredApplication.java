@@ -2,8 +2,6 @@ package dev.muster.runtime.kit;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
-import dev.muster.runtime.source.SimulatedSources;
-import dev.muster.runtime.source.Source;
 import dev.muster.entities.foundation.request.SuspendedSenders;
 import dev.muster.runtime.ReadyNode;
 import dev.muster.runtime.StartFailure;
@@ -13,6 +11,8 @@ import dev.muster.runtime.consumer.SimulatedConsumers;
 import dev.muster.runtime.coordination.SimulatedCoordination;
 import dev.muster.runtime.node.NodeDeclarations;
 import dev.muster.runtime.schedule.ScheduleFeature;
+import dev.muster.runtime.source.SimulatedSources;
+import dev.muster.runtime.source.Source;
 import dev.muster.runtime.view.SimulatedViews;
 import dev.muster.runtime.view.TableName;
 import dev.muster.runtime.view.ViewDefinition;
@@ -120,7 +120,10 @@ public final class DeclaredApplication implements SimulatedApplication {
 
     /** Returns the handle of a source of a node's release. */
     public static Source sourceOf(SimulatedNode node, String name) {
-        return ((DeclaredApplication) node.application()).sources.sourcesOf(node).getSource(name);
+        return ((DeclaredApplication) node.application())
+                .sources
+                .sourcesOf(node)
+                .getSource(name);
     }
 
     /** Returns the query of a view of a node's release. */

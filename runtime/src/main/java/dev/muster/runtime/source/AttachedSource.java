@@ -22,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
@@ -77,7 +78,9 @@ final class AttachedSource implements AutoCloseable {
         this.host = host;
         this.threads = threads;
         this.reader = definition.log().log().open(host.cluster(), definition.name());
-        this.deadLetters = definition.deadLetters() == null ? null : definition.deadLetters().open();
+        this.deadLetters = definition.deadLetters() == null
+                ? null
+                : definition.deadLetters().open();
     }
 
     SourceDefinition definition() {
@@ -139,8 +142,7 @@ final class AttachedSource implements AutoCloseable {
     }
 
     CompletionStage<List<Place>> resolve(List<String> partitions, Start start) {
-        return forAll(
-                partitions, name -> reader.resolve(name, start).thenApply(position -> new Place(name, position)));
+        return forAll(partitions, name -> reader.resolve(name, start).thenApply(position -> new Place(name, position)));
     }
 
     /** Looks for new partitions now, and again and again until the node stops. */
@@ -151,7 +153,10 @@ final class AttachedSource implements AutoCloseable {
         Object unused = partitions().thenCompose(this::addMissing).whenComplete((added, failure) -> {
             Optional<String> reason = Optional.ofNullable(failure).map(AttachedSource::describe);
             if (reason.isPresent() && discoveryFailure.isEmpty() && !isClosed) {
-                LOG.warn("Failed to find the partitions of the source [{}]; retrying: {}", definition.name(), reason.get());
+                LOG.warn(
+                        "Failed to find the partitions of the source [{}]; retrying: {}",
+                        definition.name(),
+                        reason.get());
             }
             discoveryFailure = reason;
             Duration delay = known.isEmpty() ? START_RETRY_DELAY : DISCOVERY_INTERVAL;
@@ -168,8 +173,9 @@ final class AttachedSource implements AutoCloseable {
         return entity().ask(new SourceEntity.Describe())
                 .thenCompose(description -> {
                     List<String> stored = description.partitions();
-                    List<String> missing =
-                            listed.stream().filter(name -> !stored.contains(name)).toList();
+                    List<String> missing = listed.stream()
+                            .filter(name -> !stored.contains(name))
+                            .toList();
                     Start start = stored.isEmpty() ? definition.log().start() : Start.EARLIEST;
                     return missing.isEmpty()
                             ? CompletableFuture.completedFuture(stored)
@@ -183,7 +189,9 @@ final class AttachedSource implements AutoCloseable {
         return discoveryFailure;
     }
 
-    CompletionStage<Void> sendDeadLetter(String partition, SourcePartition.SendDeadLetter call, String key) {
+    /** Blocks until the letter is stored. */
+    void sendDeadLetter(String partition, SourcePartition.SendDeadLetter call, String key)
+            throws InterruptedException, ExecutionException {
         DeadLetters target = deadLetters;
         if (target == null) {
             throw new IllegalStateException("the source has a dead letter, but this node declares no dead letters");
@@ -194,15 +202,14 @@ final class AttachedSource implements AutoCloseable {
                 RecordText.decode(partition, call.record()),
                 Optional.of(call.rejectedBy()).filter(receiver -> !receiver.isEmpty()),
                 call.reason());
-        return CompletableFuture.supplyAsync(() -> target.send(letter), this::submit)
-                .thenCompose(stage -> stage)
-                .handle((result, failure) -> {
-                    if (failure != null) { // A RequestRejected would end the call, and lose the letter.
-                        throw new IllegalStateException("the dead letters have failed: " + describe(failure));
-                    }
-                    deadLetterCount.increment();
-                    return null;
-                });
+        CompletableFuture<Optional<Throwable>> failure = host.platform().newFuture();
+        Object unused = call(() -> target.send(letter).thenApply(result -> true))
+                .whenComplete((sent, thrown) -> failure.complete(Optional.ofNullable(thrown)));
+        if (failure.get().isPresent()) { // A RequestRejected would end the call, and lose the letter.
+            throw new IllegalStateException(
+                    "the dead letters have failed: " + describe(failure.get().get()));
+        }
+        deadLetterCount.increment();
     }
 
     /** Turns what an adapter throws into a failed stage. */

@@ -1,8 +1,8 @@
 package dev.muster.runtime.source;
 
-import dev.muster.membership.wire.Unicode;
-import dev.muster.membership.marker.GuardedBy;
 import dev.muster.entities.foundation.threads.Platform;
+import dev.muster.membership.marker.GuardedBy;
+import dev.muster.membership.wire.Unicode;
 import dev.muster.runtime.consumer.CollectingSender;
 import dev.muster.runtime.source.ConvertedBatch.Item;
 import dev.muster.sharding.RequestContext;
@@ -103,7 +103,8 @@ final class Conversion {
             if (definition.deadLetters() == null) {
                 throw unreadable;
             }
-            String reason = Unicode.abbreviate(String.valueOf(unreadable.getMessage()), AttachedSource.MAX_FAILURE_LENGTH);
+            String reason =
+                    Unicode.abbreviate(String.valueOf(unreadable.getMessage()), AttachedSource.MAX_FAILURE_LENGTH);
             return new Item(List.of(), RecordText.encode(record, 1), reason);
         }
         boolean keepsRecord = definition.deadLetters() != null && !messages.isEmpty();
@@ -129,7 +130,8 @@ final class Conversion {
         SourcePartition.Stall stall = failure == null || rest.isEmpty()
                 ? null
                 : new SourcePartition.Stall(
-                        "the function fails for offset " + rest.get(0).offset() + ": " + AttachedSource.describe(failure),
+                        "the function fails for offset " + rest.get(0).offset() + ": "
+                                + AttachedSource.describe(failure),
                         rest.get(0).nextPosition(),
                         failure);
         result.complete(

@@ -11,21 +11,27 @@ import org.jspecify.annotations.Nullable;
  * @param rest the records after the items
  * @param stall the failure of the first record of the rest, if any
  */
-record ConvertedBatch(List<Item> items, @Nullable String position, LogBatch rest, SourcePartition.@Nullable Stall stall) {
+record ConvertedBatch(
+        List<Item> items, @Nullable String position, LogBatch rest, SourcePartition.@Nullable Stall stall) {
     /**
      * The outcome of one record.
      *
      * @param recordText the record for a dead letter, or empty if the source has none
      * @param unreadable why the record is a dead letter, or null
      */
-    record Item(List<ForwardedMessage> messages, String recordText, @Nullable String unreadable) {
+    record Item(
+            List<ForwardedMessage> messages,
+            String recordText,
+            @Nullable String unreadable) {
         int count() {
             return unreadable == null ? messages.size() : 1;
         }
 
         long bytes() {
             return (long) count() * recordText.length()
-                    + messages.stream().mapToLong(message -> message.value().length).sum();
+                    + messages.stream()
+                            .mapToLong(message -> message.value().length)
+                            .sum();
         }
     }
 }

@@ -7,7 +7,7 @@ import java.util.concurrent.CompletionStage;
 public interface DeadLetters extends AutoCloseable {
     /**
      * Stores a dead letter. It is sent at least once, and again until the stage succeeds. Calls run in parallel and in
-     * any order, on the source's own threads.
+     * any order. One that blocks or waits for a minute is interrupted and repeated.
      */
     CompletionStage<?> send(DeadLetter letter);
 

@@ -30,7 +30,8 @@ final class RecordText {
                 .add(toText(isWhole ? record.valueBytes() : null));
         if (isWhole) {
             record.headers()
-                    .forEach(header -> text.add(toText(header.name().getBytes(UTF_8))).add(toText(header.value())));
+                    .forEach(header ->
+                            text.add(toText(header.name().getBytes(UTF_8))).add(toText(header.value())));
         }
         return text.toString();
     }

@@ -33,7 +33,9 @@ public final class SimulatedSources {
     }
 
     public List<EntityType<?>> entityTypes(SimulatedNode node) {
-        return sourcesByNode.computeIfAbsent(node, any -> new Sources(definitions)).entityTypes();
+        return sourcesByNode
+                .computeIfAbsent(node, any -> new Sources(definitions))
+                .entityTypes();
     }
 
     /** Returns the sources of a node, and opens their logs on first use. */
@@ -85,7 +87,8 @@ public final class SimulatedSources {
                 String position = ((SourcePartition.State)
                                 storedState(test, SourcePartition.class, SourcePartition.idOf(name, partition)))
                         .position();
-                if (position.isEmpty() || resultOf(source.lag(partition, position)).orElse(1L) != 0) {
+                if (position.isEmpty()
+                        || resultOf(source.lag(partition, position)).orElse(1L) != 0) {
                     descriptions.add("the source [" + name + "] has not read partition " + partition + " from ["
                             + position + "]" + describeStall(name, partition));
                 }

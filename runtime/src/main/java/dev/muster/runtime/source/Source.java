@@ -34,18 +34,25 @@ public final class Source {
     /** Queries every partition and the log. What does not reply within two seconds is reported as unknown. */
     public CompletionStage<SourceStatus> status() {
         CompletionStage<Optional<List<String>>> listed = ifInTime(source.partitions());
-        return describe().thenCompose(description -> forAll(description.partitions(), this::statusOf)
-                .thenCombine(listed, (partitions, names) -> new SourceStatus(
-                        description.isPaused(), findFailure(description, names), partitions)));
+        return describe()
+                .thenCompose(description -> forAll(description.partitions(), this::statusOf)
+                        .thenCombine(
+                                listed,
+                                (partitions, names) -> new SourceStatus(
+                                        description.isPaused(), findFailure(description, names), partitions)));
     }
 
     private Optional<String> findFailure(Description description, Optional<List<String>> listed) {
-        if (listed.isPresent() && !listed.get().isEmpty() && description.partitions().containsAll(listed.get())) {
+        if (listed.isPresent()
+                && !listed.get().isEmpty()
+                && description.partitions().containsAll(listed.get())) {
             return Optional.empty();
         }
         return source.discoveryFailure()
                 .or(() -> Optional.of(
-                        listed.isEmpty() ? "the log has not listed its partitions" : "some partitions have not started yet"));
+                        listed.isEmpty()
+                                ? "the log has not listed its partitions"
+                                : "some partitions have not started yet"));
     }
 
     private CompletionStage<PartitionStatus> statusOf(String partition) {
@@ -123,9 +130,14 @@ public final class Source {
     public CompletionStage<Map<String, Long>> previewReset(Start start) {
         Map<String, Long> distances = new LinkedHashMap<>();
         return resolve(start)
-                .thenCompose(places -> forAll(places, place -> statusOf(place.partition())
-                        .thenCombine(lagAt(place.partition(), place.position()), (now, lag) -> now.lag()
-                                .flatMap(before -> lag.map(after -> Map.entry(place.partition(), after - before))))))
+                .thenCompose(places -> forAll(
+                        places,
+                        place -> statusOf(place.partition())
+                                .thenCombine(
+                                        lagAt(place.partition(), place.position()),
+                                        (now, lag) -> now.lag()
+                                                .flatMap(before -> lag.map(
+                                                        after -> Map.entry(place.partition(), after - before))))))
                 .thenApply(entries -> {
                     entries.forEach(each -> each.ifPresent(entry -> distances.put(entry.getKey(), entry.getValue())));
                     return distances;

@@ -88,7 +88,10 @@ public final class SourceEntity extends DurableEntity<SourceEntity, SourceEntity
 
     private State withPartitionsOf(List<Place> places) {
         List<String> all = new ArrayList<>(state().partitions());
-        places.stream().map(Place::partition).filter(name -> !all.contains(name)).forEach(all::add);
+        places.stream()
+                .map(Place::partition)
+                .filter(name -> !all.contains(name))
+                .forEach(all::add);
         return new State(List.copyOf(all), state().isPaused());
     }
 

@@ -1,6 +1,5 @@
 package dev.muster.runtime.source;
 
-import dev.muster.sharding.UnserializableMessage;
 import dev.muster.entities.behavior.OutboxObserver;
 import dev.muster.entities.foundation.threads.Drainable;
 import dev.muster.membership.log.OneLineLogger;
@@ -9,6 +8,7 @@ import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Effect;
 import dev.muster.sharding.Persisted;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.Wire;
 import java.time.Duration;
 import java.util.Objects;
@@ -103,7 +103,10 @@ public final class SourcePartition extends DurableEntity<SourcePartition, Source
         on(Steer.class, this::steer);
         on(Skip.class, this::skip);
         onQuery(GetStatus.class, get -> reply(status()));
-        onCall(SendDeadLetter.class, (call, key) -> requireSource().sendDeadLetter(partition(), call, key));
+        onCallBlocking(SendDeadLetter.class, (call, key) -> {
+            requireSource().sendDeadLetter(partition(), call, key);
+            return null;
+        });
     }
 
     static String idOf(String source, String partition) {
@@ -165,7 +168,9 @@ public final class SourcePartition extends DurableEntity<SourcePartition, Source
         if (!saved.position().equals(committed.position())) {
             clearStall();
             functionEnd = batch == null ? CompletableFuture.completedFuture(null) : functionEnd;
-            lag = batch == null ? Optional.empty() : Optional.of(batch.rest().lag() + batch.rest().records().size());
+            lag = batch == null
+                    ? Optional.empty()
+                    : Optional.of(batch.rest().lag() + batch.rest().records().size());
         }
         committed = saved;
         if (source == null || saved.position().isEmpty()) {
@@ -255,10 +260,12 @@ public final class SourcePartition extends DurableEntity<SourcePartition, Source
                     failures == 1 && cause.skipTo() != null ? cause.cause() : null);
         }
         // A function that ignores its interrupt must not take another thread with every retry.
-        await(requireSource().host().after(BACKOFF.delay(failures)).thenCombine(functionEnd, (due, end) -> true), due -> {
-            retry();
-            return done();
-        });
+        await(
+                requireSource().host().after(BACKOFF.delay(failures)).thenCombine(functionEnd, (due, end) -> true),
+                due -> {
+                    retry();
+                    return done();
+                });
     }
 
     /** A read at the end of the log may never complete, so it cannot show that an outage is over. */

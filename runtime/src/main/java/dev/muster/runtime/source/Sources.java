@@ -62,12 +62,14 @@ public final class Sources implements NodeFeature {
             hooks.closeLast().accept(source);
             hooks.closeLast().accept(() -> refresh.cancel(false));
             hooks.whenJoined().add(() -> {
-                Object unused = ApplicationStart.of(node.system()).whenComplete().thenRun(source::discover);
+                Object unused =
+                        ApplicationStart.of(node.system()).whenComplete().thenRun(source::discover);
             });
         }
     }
 
-    AttachedSource attach(SourceDefinition definition, AttachedSource.Host host, Function<Runnable, Future<?>> threads) {
+    AttachedSource attach(
+            SourceDefinition definition, AttachedSource.Host host, Function<Runnable, Future<?>> threads) {
         AttachedSource source = new AttachedSource(definition, host, threads);
         attached.put(definition.name(), source);
         return source;
@@ -106,7 +108,9 @@ public final class Sources implements NodeFeature {
 
     /** Returns the partitions of a source that run on this node, without any call. */
     List<PartitionStatus> localPartitions(String name) {
-        return require(name).localPartitions().stream().map(SourcePartition::status).toList();
+        return require(name).localPartitions().stream()
+                .map(SourcePartition::status)
+                .toList();
     }
 
     /** Returns why this node cannot list the partitions of a source or resolve its start. */

@@ -47,7 +47,11 @@ class SourceNodesTest {
 
         Counter() {
             super(0);
-            on(Next.class, next -> next.number() < 0 ? reject("negative") : persist(next).thenDone());
+            on(
+                    Next.class,
+                    next -> next.number() < 0
+                            ? reject("negative")
+                            : persist(next).thenDone());
             onQuery(Get.class, get -> reply(state()));
         }
 
@@ -97,7 +101,10 @@ class SourceNodesTest {
     private void run(UnaryOperator<Node.Builder> withStore) {
         try (Node first = withStore.apply(builder()).start()) {
             appendPhase();
-            try (Node second = withStore.apply(builder()).seeds(first.self().node().address()).start()) {
+            try (Node second = withStore
+                    .apply(builder())
+                    .seeds(first.self().node().address())
+                    .start()) {
                 awaitCaughtUp(second);
                 appendPhase();
             }
@@ -113,7 +120,8 @@ class SourceNodesTest {
                 await().pollDelay(Duration.ZERO)
                         .atMost(PATIENCE)
                         .ignoreExceptions()
-                        .untilAsserted(() -> assertThat(counter.await(new Counter.Get())).isEqualTo(rounds));
+                        .untilAsserted(() ->
+                                assertThat(counter.await(new Counter.Get())).isEqualTo(rounds));
             }
             awaitCaughtUp(restarted);
             assertThat(deadLetters).hasSize(4);
@@ -146,7 +154,10 @@ class SourceNodesTest {
     private static void awaitCaughtUp(Node node) {
         await().atMost(PATIENCE)
                 .ignoreExceptions()
-                .untilAsserted(() -> assertThat(node.source("numbers").status().toCompletableFuture().join())
+                .untilAsserted(() -> assertThat(node.source("numbers")
+                                .status()
+                                .toCompletableFuture()
+                                .join())
                         .matches(SourceStatus::isCaughtUp));
     }
 }

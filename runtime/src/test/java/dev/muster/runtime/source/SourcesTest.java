@@ -166,7 +166,8 @@ class SourcesTest {
 
         brokenWallet = "";
         app.settle();
-        assertThat(paid("ann")).isEqualTo(IntStream.range(0, 1200).mapToObj(String::valueOf).toList());
+        assertThat(paid("ann"))
+                .isEqualTo(IntStream.range(0, 1200).mapToObj(String::valueOf).toList());
     }
 
     @Test
@@ -181,8 +182,10 @@ class SourcesTest {
     @Test
     void a_record_may_send_more_messages_than_an_outbox_holds() {
         append("1", "2");
-        start(Start.EARLIEST, (record, to) -> IntStream.range(0, 1100)
-                .forEach(number -> to.send(Wallet.class, "w" + number % 100, new Wallet.Pay(record.text()))));
+        start(
+                Start.EARLIEST,
+                (record, to) -> IntStream.range(0, 1100)
+                        .forEach(number -> to.send(Wallet.class, "w" + number % 100, new Wallet.Pay(record.text()))));
 
         app.settle();
 
@@ -258,7 +261,8 @@ class SourcesTest {
     @Test
     void a_reset_reads_the_records_from_a_time_again() {
         for (int second = 0; second < 3; second++) {
-            log.append(0, Instant.ofEpochSecond(second), "ann".getBytes(UTF_8), ("" + second).getBytes(UTF_8), List.of());
+            log.append(
+                    0, Instant.ofEpochSecond(second), "ann".getBytes(UTF_8), ("" + second).getBytes(UTF_8), List.of());
         }
         start(Start.EARLIEST, Wallet::route);
         app.settle();
@@ -303,6 +307,8 @@ class SourcesTest {
     }
 
     private List<String> paid(String id) {
-        return app.events(Wallet.class, id).stream().map(event -> ((Wallet.Paid) event).text()).toList();
+        return app.events(Wallet.class, id).stream()
+                .map(event -> ((Wallet.Paid) event).text())
+                .toList();
     }
 }

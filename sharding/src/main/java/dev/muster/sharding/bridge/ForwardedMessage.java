@@ -1,16 +1,15 @@
 package dev.muster.sharding.bridge;
 
-import dev.muster.sharding.Persisted;
 import dev.muster.entities.behavior.OutboxTarget;
 import dev.muster.entities.foundation.request.ContextText;
 import dev.muster.entities.foundation.request.EntityName;
 import dev.muster.entityapi.codec.Cbor;
 import dev.muster.entityapi.codec.EncodedValue;
-import dev.muster.entityapi.codec.WireNames;
 import dev.muster.entityapi.protocol.CodecRoundTrip;
 import dev.muster.entityapi.protocol.TypeProtocol;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.Persisted;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.UnserializableMessage;
