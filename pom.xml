@@ -47,6 +47,7 @@
     <module>packaging/cassandra</module>
     <module>packaging/archetype</module>
     <module>integrations/client</module>
+    <module>integrations/kafka</module>
     <module>integrations/micrometer</module>
     <module>integrations/spring</module>
     <module>tools/ctl</module>
@@ -238,6 +239,11 @@
       <dependency>
         <groupId>dev.muster</groupId>
         <artifactId>muster-harness</artifactId>
+        <version>${revision}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.muster</groupId>
+        <artifactId>muster-kafka</artifactId>
         <version>${revision}</version>
       </dependency>
       <dependency>

@@ -45,6 +45,16 @@
       <groupId>dev.muster</groupId>
       <artifactId>muster-harness</artifactId>
     </dependency>
+    <dependency>
+      <groupId>dev.muster</groupId>
+      <artifactId>muster-kafka</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.muster</groupId>
+      <artifactId>muster-kafka-server</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- ApiTest needs this module and the Spring Boot starter. -->
     <dependency>
       <groupId>dev.muster</groupId>

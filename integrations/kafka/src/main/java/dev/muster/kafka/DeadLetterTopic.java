@@ -1,0 +1,76 @@
+package dev.muster.kafka;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.muster.runtime.source.DeadLetter;
+import dev.muster.runtime.source.DeadLetters;
+import dev.muster.runtime.source.LogRecord;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Future;
+import org.apache.kafka.clients.producer.Producer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.header.Headers;
+
+/** Writes dead letters to a topic. */
+final class DeadLetterTopic implements DeadLetters {
+    private final String topic;
+    private final ClientSettings settings;
+    private final LazyClient<Producer<byte[], byte[]>> producer;
+
+    DeadLetterTopic(String topic, ClientSettings settings) {
+        this.topic = topic;
+        this.settings = settings;
+        this.producer = new LazyClient<>(() -> settings.newProducer(null), open -> open.close(Duration.ofSeconds(1)));
+    }
+
+    @Override
+    public DeadLetters open() {
+        return new DeadLetterTopic(topic, settings);
+    }
+
+    @Override
+    public CompletionStage<?> send(DeadLetter letter) {
+        CompletableFuture<Boolean> stored = new CompletableFuture<>();
+        try {
+            Future<?> unused = producer.get().send(toRecord(letter), (metadata, failure) -> {
+                if (failure == null) {
+                    stored.complete(true);
+                } else {
+                    stored.completeExceptionally(failure);
+                }
+            });
+        } catch (RuntimeException failure) {
+            stored.completeExceptionally(failure);
+        }
+        return stored;
+    }
+
+    /** The record gets a new timestamp, because retention might delete it at once with that of the original. */
+    private ProducerRecord<byte[], byte[]> toRecord(DeadLetter letter) {
+        LogRecord original = letter.record();
+        ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(topic, original.keyBytes(), original.valueBytes());
+        Headers headers = record.headers();
+        original.headers().forEach(header -> headers.add(header.name(), header.value()));
+        // A dead letter that was replayed and has failed again still has the headers of its first failure.
+        headers.remove("muster-rejected-by");
+        letter.rejectedBy().ifPresent(entity -> replace(headers, "muster-rejected-by", entity));
+        replace(headers, "muster-letter-id", letter.id());
+        replace(headers, "muster-source", letter.source());
+        replace(headers, "muster-partition", original.partition());
+        replace(headers, "muster-offset", Long.toString(original.offset()));
+        replace(headers, "muster-timestamp", original.timestamp().toString());
+        replace(headers, "muster-reason", letter.reason());
+        return record;
+    }
+
+    private static void replace(Headers headers, String name, String value) {
+        headers.remove(name).add(name, value.getBytes(UTF_8));
+    }
+
+    @Override
+    public void close() {
+        producer.close();
+    }
+}
