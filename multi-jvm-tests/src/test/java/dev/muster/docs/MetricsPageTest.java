@@ -39,7 +39,7 @@ class MetricsPageTest {
 
     /** Tags whose values come from the application or its deployment, so that the page cannot list them. */
     private static final Set<String> OPEN_TAGS =
-            Set.of("schedule", "version", "node", "type", "consumer", "limit", "view");
+            Set.of("schedule", "version", "node", "type", "consumer", "source", "limit", "view");
 
     private static List<Metric> nodeMetrics;
     private static List<Row> meters;

@@ -6,8 +6,8 @@ import dev.muster.sharding.EntitySettings;
 import java.util.function.UnaryOperator;
 
 /**
- * A callback for configuring the node before it starts, for example to add consumers or enable coordination. Declare it
- * as a bean.
+ * A callback for configuring the node before it starts, for example to add consumers and sources or enable
+ * coordination. Declare it as a bean.
  *
  * <pre>{@code
  * @Bean

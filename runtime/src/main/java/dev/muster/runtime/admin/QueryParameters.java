@@ -17,6 +17,15 @@ public final class QueryParameters {
                 .orElseThrow(() -> new IllegalArgumentException(name + " must be given and must not be empty"));
     }
 
+    /** Returns the parameter "name", which must be one of the node's things of a kind, such as its consumers. */
+    public static String requireName(WebRequest request, String kind, List<String> names) {
+        String name = requireString(request, "name");
+        if (!names.contains(name)) {
+            throw new IllegalArgumentException("this node has no " + kind + " [" + name + "]; it has " + names);
+        }
+        return name;
+    }
+
     /** Returns a parameter as an integer from 0 to {@code max}, or the default if it is absent. */
     static int intOrDefault(WebRequest request, String name, int defaultValue, int max) {
         return intOrDefault(request, name, defaultValue, 0, max);

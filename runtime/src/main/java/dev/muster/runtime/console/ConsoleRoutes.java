@@ -44,6 +44,7 @@ public final class ConsoleRoutes {
             "problems.js",
             "subscriptions.js",
             "entity-views.js",
+            "sources.js",
             "layout.js",
             "graph.js",
             "workflow.js",

@@ -5,14 +5,10 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.runtime.admin.AdminRequestException;
 import dev.muster.runtime.admin.QueryParameters;
 import dev.muster.runtime.web.WebRequest;
-import dev.muster.sharding.EntityException;
-import dev.muster.sharding.RequestRejected;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
-import java.util.Objects;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -111,27 +107,11 @@ final class ConsumerEndpoints {
     }
 
     private String requireName(WebRequest request) {
-        String name = QueryParameters.requireString(request, "name");
-        List<String> names = consumers.names();
-        if (!names.contains(name)) {
-            throw new IllegalArgumentException("this node has no consumer [" + name + "]; it has " + names);
-        }
-        return name;
+        return QueryParameters.requireName(request, "consumer", consumers.names());
     }
 
     private static boolean await(String action, String name, CompletionStage<Boolean> stage) {
-        try {
-            return stage.toCompletableFuture().join();
-        } catch (CompletionException failed) {
-            Throwable cause = Objects.requireNonNullElse(failed.getCause(), failed);
-            if (cause instanceof EntityException && !(cause instanceof RequestRejected)) {
-                throw new AdminRequestException(
-                        409,
-                        "the " + action + " of the consumer [" + name + "] did not complete and may have taken partial"
-                                + " effect; it is safe to repeat the command. Cause: " + cause.getMessage());
-            }
-            throw new AdminRequestException(409, Objects.requireNonNullElse(cause.getMessage(), cause.toString()));
-        }
+        return AdminRequestException.await("the " + action + " of the consumer [" + name + "]", stage);
     }
 
     private static ConsumerRow toRow(ConsumerOverview overview) {

@@ -48,6 +48,7 @@ public final class Sources implements NodeFeature {
     @Override
     public void open(NodeServices node, NodeHooks hooks) {
         NodeThreads threads = NodeThreads.of(node.system());
+        new SourceEndpoints(this, threads).addTo(hooks);
         AttachedSource.Host host = new AttachedSource.Host(
                 node.settings().clusterName(),
                 node.sharding()::entity,

@@ -36,6 +36,7 @@ function reconnect() {
     watchProblems(subscription.signal);
     watchSubscriptions(subscription.signal);
     watchEntityViews(subscription.signal);
+    watchSources(subscription.signal);
   }
   watchWorkflow();
   watchPicture();

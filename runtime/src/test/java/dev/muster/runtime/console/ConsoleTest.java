@@ -84,7 +84,7 @@ class ConsoleTest {
                     .results()
                     .map(link -> link.group(1))
                     .toList();
-            assertThat(links).hasSize(20).noneMatch(link -> link.startsWith("/") || link.contains(":"));
+            assertThat(links).hasSize(21).noneMatch(link -> link.startsWith("/") || link.contains(":"));
             for (String link : links) {
                 HttpResponse<String> file = get(page.resolve(link), "");
                 assertThat(file.statusCode()).as(link).isEqualTo(200);

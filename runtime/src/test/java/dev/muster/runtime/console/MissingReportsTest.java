@@ -20,14 +20,15 @@ class MissingReportsTest {
     private static final Path NODE = Path.of("/usr/bin/node");
 
     @ParameterizedTest
-    @ValueSource(strings = {"stuck-workflows", "stalled-consumers", "overdue-messages", "views", "subscriptions"})
+    @ValueSource(
+            strings = {"stuck-workflows", "stalled-consumers", "overdue-messages", "views", "sources", "subscriptions"})
     void a_panel_is_shown_and_its_tab_is_marked_while_a_report_is_missing(String panel) throws IOException {
         Assumptions.assumeTrue(Files.isExecutable(NODE), "needs the package nodejs");
         Process process =
                 new ProcessBuilder(NODE.toString()).redirectErrorStream(true).start();
 
         try (OutputStream program = process.getOutputStream()) {
-            for (String name : List.of("fake-page", "tabs", "problems", "entity-views", "subscriptions")) {
+            for (String name : List.of("fake-page", "tabs", "problems", "entity-views", "sources", "subscriptions")) {
                 try (InputStream script = MissingReportsTest.class.getResourceAsStream(name + ".js")) {
                     script.transferTo(program);
                 }

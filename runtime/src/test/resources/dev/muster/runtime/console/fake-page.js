@@ -13,7 +13,7 @@ const poll = (name, intervalMillis, signal, show, showFailure) => (polls[name] =
 function play(name) {
   const empty = { total: 0, problems: [], views: [], subscribers: {}, gaps: {}, failedPolls: 0, sources: [], missing: [] };
   const print = () => console.log((element(`${name}-panel`).hidden ? "hidden" : "shown") + element("badge").text);
-  [watchProblems, watchSubscriptions, watchEntityViews].forEach((watch) => watch());
+  [watchProblems, watchSubscriptions, watchEntityViews, watchSources].forEach((watch) => watch());
   polls[name].show({ ...empty, missing: ["a member"] });
   print();
   polls[name].show(empty);

@@ -24,7 +24,7 @@ final class ClusterCommands {
     @Command(
             name = "status",
             description = "Shows whether every member is up and ready, and exits with 1 if not. Also reports stuck "
-                    + "workflows, stalled consumers, overdue messages, problems of views and the use of the memory "
+                    + "workflows, stalled consumers, overdue messages, problems of views and sources, and the use of the memory "
                     + "budget.")
     static final class StatusCommand extends Subcommand {
         private static final List<Column> COLUMNS = List.of(
@@ -58,7 +58,7 @@ final class ClusterCommands {
                 names = "--strict",
                 description =
                         "Also exits with 1 if a workflow is stuck, a consumer is stalled, a message is overdue or a "
-                                + "view has a problem, and with 5 if that is not known yet.")
+                                + "view or a source has a problem, and with 5 if that is not known yet.")
         private boolean isStrict;
 
         /** A count in each member's row, and the command that shows the details. */
@@ -77,11 +77,17 @@ final class ClusterCommands {
         CtlExitCode run(Ctl ctl) {
             JsonNode status = ctl.send(CtlRequest.get("status"), "healthy");
             JsonNode rows = status.path("rows");
-            List<String> problems = Stream.concat(
+            List<String> problems = Stream.of(
                             PROBLEMS.stream().flatMap(problem -> problem.describe(rows).stream()),
                             status.path("viewProblems")
                                     .valueStream()
-                                    .map(view -> ViewsCommand.describeProblems(view) + "; run: muster ctl views"))
+                                    .map(view -> ViewsCommand.describeProblems(view) + "; run: muster ctl views"),
+                            status.path("sourceProblems")
+                                    .valueStream()
+                                    .map(source ->
+                                            "the source [" + source.path("name").asText() + "] "
+                                                    + source.path("problem").asText() + "; run: muster ctl sources"))
+                    .flatMap(lines -> lines)
                     .toList();
             JsonNode unchecked = status.path("unchecked");
             CtlExitCode exitCode = ctl.printResult(status, () -> {

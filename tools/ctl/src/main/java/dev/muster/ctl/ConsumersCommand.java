@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** The {@code consumers} subcommand, which shows consumers, and its own subcommands, which control one. */
+/**
+ * The {@code consumers} subcommand, which shows consumers, and its own subcommands, which control one. The static
+ * methods also serve {@link SourcesCommand}, whose routes and commands have the same form.
+ */
 @Command(
         name = "consumers",
         description = "Shows the lag and failures of consumers; pauses, resumes or resets one, or skips an event.",
@@ -22,11 +25,13 @@ import picocli.CommandLine.Parameters;
             ConsumersCommand.SkipCommand.class
         })
 final class ConsumersCommand extends Subcommand {
+    private static final String GROUP = "consumers";
+
     /** Longer than the node waits for the shares, so that the operator sees the node's explanation. */
-    private static final Duration CONTROL_TIMEOUT = Duration.ofMinutes(2);
+    static final Duration CONTROL_TIMEOUT = Duration.ofMinutes(2);
 
     /** A reset waits for as long as the consumer's messages are being delivered. */
-    private static final Duration RESET_TIMEOUT = Duration.ofHours(1);
+    static final Duration RESET_TIMEOUT = Duration.ofHours(1);
 
     private static final List<Column> CONSUMER_COLUMNS = List.of(
             Column.of("CONSUMER", "name"),
@@ -64,7 +69,7 @@ final class ConsumersCommand extends Subcommand {
 
     @Override
     CtlExitCode run(Ctl ctl) {
-        JsonNode response = fetchConsumers(ctl, selectedName);
+        JsonNode response = fetch(ctl, GROUP, selectedName);
         JsonNode consumers = response.path("rows");
         ArrayNode failures = flatten(consumers, "failures");
         ctl.printResult(response, () -> {
@@ -85,12 +90,12 @@ final class ConsumersCommand extends Subcommand {
         return isIncomplete ? CtlExitCode.INCOMPLETE : CtlExitCode.OK;
     }
 
-    private static JsonNode fetchConsumers(Ctl ctl, @Nullable String name) {
-        return ctl.send(CtlRequest.getWithToken("consumers").withParameter("name", name), "rows");
+    static JsonNode fetch(Ctl ctl, String group, @Nullable String name) {
+        return ctl.send(CtlRequest.getWithToken(group).withParameter("name", name), "rows");
     }
 
     /** Collects the elements of an array field of all consumers, and adds the consumer's name and type to each. */
-    private static ArrayNode flatten(JsonNode consumers, String field) {
+    static ArrayNode flatten(JsonNode consumers, String field) {
         ArrayNode rows = JsonNodeFactory.instance.arrayNode();
         for (JsonNode consumer : consumers) {
             for (JsonNode element : consumer.path(field)) {
@@ -103,7 +108,7 @@ final class ConsumersCommand extends Subcommand {
         return rows;
     }
 
-    private static void printSection(Ctl ctl, ArrayNode rows, List<Column> columns) {
+    static void printSection(Ctl ctl, ArrayNode rows, List<Column> columns) {
         if (!rows.isEmpty()) {
             ctl.terminal().printLine("");
             ctl.terminal().printTable(rows, columns);
@@ -123,9 +128,9 @@ final class ConsumersCommand extends Subcommand {
         return isIncomplete;
     }
 
-    private static CtlExitCode control(Ctl ctl, String action, String name, Duration timeout, String message) {
-        fetchConsumers(ctl, name); // Fail fast instead of waiting for a stalled node.
-        JsonNode result = ctl.send(CtlRequest.post("consumers/" + action).withParameter("name", name), "name", timeout);
+    static CtlExitCode control(Ctl ctl, String group, String action, String name, Duration timeout, String message) {
+        fetch(ctl, group, name); // Fail fast instead of waiting for a stalled node.
+        JsonNode result = ctl.send(CtlRequest.post(group + "/" + action).withParameter("name", name), "name", timeout);
         return ctl.printResult(result, () -> ctl.terminal().printLine(message));
     }
 
@@ -136,7 +141,7 @@ final class ConsumersCommand extends Subcommand {
 
         @Override
         CtlExitCode run(Ctl ctl) {
-            return control(ctl, "pause", name, CONTROL_TIMEOUT, "paused the consumer [" + name + "]");
+            return control(ctl, GROUP, "pause", name, CONTROL_TIMEOUT, "paused the consumer [" + name + "]");
         }
     }
 
@@ -147,7 +152,7 @@ final class ConsumersCommand extends Subcommand {
 
         @Override
         CtlExitCode run(Ctl ctl) {
-            return control(ctl, "resume", name, CONTROL_TIMEOUT, "resumed the consumer [" + name + "]");
+            return control(ctl, GROUP, "resume", name, CONTROL_TIMEOUT, "resumed the consumer [" + name + "]");
         }
     }
 
@@ -162,11 +167,12 @@ final class ConsumersCommand extends Subcommand {
         CtlExitCode run(Ctl ctl) {
             return control(
                     ctl,
+                    GROUP,
                     "reset",
                     name,
                     RESET_TIMEOUT,
                     "reset and paused the consumer [" + name + "]; clear its output, then run: "
-                            + formatCommand("resume", List.of(name)));
+                            + formatCommand(GROUP, "resume", List.of(name)));
         }
     }
 
@@ -188,7 +194,7 @@ final class ConsumersCommand extends Subcommand {
 
         @Override
         CtlExitCode run(Ctl ctl) {
-            JsonNode consumers = fetchConsumers(ctl, name).path("rows");
+            JsonNode consumers = fetch(ctl, GROUP, name).path("rows");
             if (id == null || sequenceNr == null) {
                 return suggestCommands(ctl, consumers);
             }
@@ -214,6 +220,7 @@ final class ConsumersCommand extends Subcommand {
                     .valueStream()
                     .filter(failure -> failure.has("id"))
                     .map(failure -> formatCommand(
+                            GROUP,
                             "skip",
                             List.of(
                                     name,
@@ -232,8 +239,8 @@ final class ConsumersCommand extends Subcommand {
     }
 
     /** Formats a command that is safe to paste into a POSIX shell, although ids come from the application's users. */
-    private static String formatCommand(String action, List<String> arguments) {
-        StringBuilder command = new StringBuilder("muster ctl consumers ").append(action);
+    static String formatCommand(String group, String action, List<String> arguments) {
+        StringBuilder command = new StringBuilder("muster ctl " + group + " " + action);
         if (arguments.stream().anyMatch(argument -> argument.matches("(?s)-.*|pause|resume|reset|skip"))) {
             command.append(" --");
         }

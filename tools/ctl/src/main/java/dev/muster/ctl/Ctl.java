@@ -48,6 +48,7 @@ import picocli.CommandLine.ScopeType;
             UnreadCommand.class,
             EventsCommand.class,
             ConsumersCommand.class,
+            SourcesCommand.class,
             ViewsCommand.class,
             EntityCommands.LocksCommand.class,
             WorkflowsCommand.class,

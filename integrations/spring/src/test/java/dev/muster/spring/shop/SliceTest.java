@@ -81,6 +81,13 @@ class SliceTest {
     }
 
     @Test
+    void a_customizer_adds_a_source_and_a_consumer_of_batches(@Autowired Sales sales) {
+        sales.orders.append("flo", "rice");
+
+        await().atMost(Duration.ofMinutes(2)).until(() -> sales.batchedCarts.contains("flo"));
+    }
+
+    @Test
     void a_property_enables_topics() {
         assertThat(node.topic("news", String.class).publish("open")).succeedsWithin(Duration.ofMinutes(2));
     }
