@@ -48,7 +48,7 @@ class SourceSeedsTest {
         System.out.println(paths + " " + faults);
         assertThat(paths)
                 .containsKeys("cluster down for two days", "log down for two days", "receiver down for two days")
-                .containsKeys("skipped loss", "skipped poison", "new partition", "dead letter");
+                .containsKeys("skipped loss", "skipped poison", "new partition", "dead letter", "without an operator");
     }
 
     @Test
@@ -73,6 +73,7 @@ class SourceSeedsTest {
         int partitionCount = 2;
         String brokenWallet = "";
         boolean areDeadLettersDown;
+        boolean needsOperator;
 
         Node.Builder node(PartitionedLog source) {
             return Node.named("wallets")
@@ -102,8 +103,9 @@ class SourceSeedsTest {
             app.stopFaults();
             log.stopFaults();
             recover();
-            attempt(app, app.source("payments").resume());
-            for (int round = 0; round < 100 && !repair(app); round++) {
+            // An operator's queries activate the partitions, which must otherwise resume by themselves.
+            count(needsOperator ? "with an operator" : "without an operator");
+            for (int round = 0; needsOperator && round < 100 && !repair(app); round++) {
                 app.advance(Duration.ofSeconds(5));
             }
             app.settle();
@@ -116,14 +118,15 @@ class SourceSeedsTest {
                 int kind = random.nextInt(30);
                 String text =
                         kind < 3 ? List.of("unreadable", "rejected", "poison").get(kind) : "paid";
+                needsOperator |= text.equals("poison");
                 appended.add(log.append(KEYS.get(random.nextInt(KEYS.size())), text + appended.size()));
             }
         }
 
         /** Retries make two days expensive, so few seeds spend them on running nodes. */
         void haveLongOutage(ApplicationKit app) {
-            if (app.seed() % 100 == 50 || app.seed() % 100 == 99) {
-                boolean isLog = app.seed() % 100 == 50;
+            if (app.seed() % 500 == 50 || app.seed() % 500 == 99) {
+                boolean isLog = app.seed() % 500 == 50;
                 count((isLog ? "log" : "receiver") + " down for two days");
                 app.stopFaults();
                 recover();
@@ -152,7 +155,9 @@ class SourceSeedsTest {
                     appended.isEmpty() ? null : appended.get(app.random().nextInt(appended.size()));
             int partition = some == null ? 0 : Integer.parseInt(some.partition());
             long offset = some == null ? 0 : some.offset();
-            switch (app.random().nextInt(24)) {
+            int kind = app.random().nextInt(app.seed() % 3 == 0 ? 8 : 24);
+            needsOperator |= kind >= 8;
+            switch (kind) {
                 case 0 -> log.setAvailable(false);
                 case 1 -> brokenWallet = KEYS.get(app.random().nextInt(KEYS.size()));
                 case 2 -> areDeadLettersDown = true;

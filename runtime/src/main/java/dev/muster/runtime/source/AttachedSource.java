@@ -53,7 +53,7 @@ final class AttachedSource implements AutoCloseable {
     private final @Nullable DeadLetters deadLetters;
     private final Map<String, SourcePartition> localPartitions = new ConcurrentSkipListMap<>();
 
-    /** The partitions that the source is known to have stored. It never loses one. */
+    /** The latest list of the log, if the source had stored all of it. */
     private volatile List<String> known = List.of();
 
     private volatile Optional<String> discoveryFailure = Optional.empty();
@@ -167,7 +167,7 @@ final class AttachedSource implements AutoCloseable {
     private CompletionStage<?> addMissing(List<String> listed) {
         if (listed.isEmpty()) {
             throw new IllegalStateException("the log has no partitions");
-        } else if (known.containsAll(listed)) {
+        } else if (known.equals(listed)) {
             return CompletableFuture.completedFuture(null);
         }
         return entity().ask(new SourceEntity.Describe())
@@ -182,7 +182,12 @@ final class AttachedSource implements AutoCloseable {
                             : resolve(missing, start)
                                     .thenCompose(places -> entity().ask(new SourceEntity.Add(stored.size(), places)));
                 })
-                .thenAccept(stored -> known = stored);
+                .thenAccept(stored -> known = stored.containsAll(listed) ? listed : List.of());
+    }
+
+    /** A reset may remove partitions, which must be found again if they return. */
+    void forgetPartitions() {
+        known = List.of();
     }
 
     Optional<String> discoveryFailure() {

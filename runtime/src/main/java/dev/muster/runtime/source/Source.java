@@ -146,14 +146,16 @@ public final class Source {
 
     /**
      * Pauses the source and moves every partition to a start, from which it reads after {@link #resume}. Entities
-     * handle a record that is read again as a new one, after the messages that are still pending.
+     * handle a record that is read again as a new one, after the messages that are still pending. Partitions that the log
+     * no longer has are removed.
      *
      * @return a stage that completes when every partition has stored its position. It fails like {@link #pause}, or
      *     without any change if the log cannot resolve the start
      */
     public CompletionStage<Void> reset(Start start) {
         return resolve(start)
-                .thenCompose(places -> pause().thenCompose(paused -> change(new SourceEntity.Reset(places))));
+                .thenCompose(places -> pause().thenCompose(paused -> change(new SourceEntity.Reset(places))))
+                .whenComplete((done, failure) -> source.forgetPartitions());
     }
 
     private CompletionStage<List<Place>> resolve(Start start) {

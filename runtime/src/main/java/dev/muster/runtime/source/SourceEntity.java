@@ -7,9 +7,10 @@ import dev.muster.sharding.Effect;
 import dev.muster.sharding.Persisted;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Wire;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.IntSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -33,7 +34,7 @@ public final class SourceEntity extends DurableEntity<SourceEntity, SourceEntity
 
     public record SetPaused(boolean isPaused) implements Request<SourceEntity, Void> {}
 
-    /** Replaces the positions of a paused source. */
+    /** Replaces the partitions and positions of a paused source. A recreated log may have fewer partitions. */
     public record Reset(List<Place> places) implements Request<SourceEntity, Void> {}
 
     public record Describe() implements Request<SourceEntity, Description> {}
@@ -45,11 +46,9 @@ public final class SourceEntity extends DurableEntity<SourceEntity, SourceEntity
         super(new State(List.of(), false));
         on(Add.class, this::add);
         on(SetPaused.class, set -> {
-            List<Place> unchanged = state().partitions().stream()
-                    .map(partition -> new Place(partition, ""))
-                    .toList();
-            return steer(new State(state().partitions(), set.isPaused()), unchanged)
-                    .thenDone();
+            Persisted<State> write = save(new State(state().partitions(), set.isPaused()));
+            state().partitions().forEach(partition -> steer(write, partition, Optional.empty(), set.isPaused()));
+            return write.thenDone();
         });
         on(Reset.class, this::reset);
         onQuery(
@@ -62,7 +61,7 @@ public final class SourceEntity extends DurableEntity<SourceEntity, SourceEntity
         if (add.knownCount() != state().partitions().size()) {
             return reply(state().partitions());
         }
-        return steer(withPartitionsOf(add.places()), add.places())
+        return place(state().partitions(), add.places())
                 .thenRun(saved -> {
                     if (add.knownCount() > 0) {
                         LOG.warn(
@@ -77,32 +76,29 @@ public final class SourceEntity extends DurableEntity<SourceEntity, SourceEntity
     }
 
     private Effect<Void> reset(Reset reset) {
-        State next = withPartitionsOf(reset.places());
         if (!state().isPaused()) {
             return reject("it was resumed in the meantime");
         }
-        return steer(next, reset.places())
-                .thenRun(saved -> LOG.warn("An operator has reset the source [{}] to {}", id(), reset.places()))
+        Persisted<State> write = place(List.of(), reset.places());
+        state().partitions().stream()
+                .filter(old -> reset.places().stream().map(Place::partition).noneMatch(old::equals))
+                .forEach(removed -> steer(write, removed, Optional.of(""), true));
+        return write.thenRun(saved -> LOG.warn("An operator has reset the source [{}] to {}", id(), reset.places()))
                 .thenDone();
     }
 
-    private State withPartitionsOf(List<Place> places) {
-        List<String> all = new ArrayList<>(state().partitions());
-        places.stream()
-                .map(Place::partition)
-                .filter(name -> !all.contains(name))
-                .forEach(all::add);
-        return new State(List.copyOf(all), state().isPaused());
+    private Persisted<State> place(List<String> kept, List<Place> places) {
+        List<String> all = Stream.concat(kept.stream(), places.stream().map(Place::partition))
+                .toList();
+        Persisted<State> write = save(new State(all, state().isPaused()));
+        places.forEach(place -> steer(write, place.partition(), Optional.of(place.position()), state().isPaused()));
+        return write;
     }
 
-    private Persisted<State> steer(State next, List<Place> places) {
-        Persisted<State> write = save(next);
-        for (Place place : places) {
-            write.thenSend(
-                    entity(SourcePartition.class, SourcePartition.idOf(id(), place.partition())),
-                    new SourcePartition.Steer(place.position(), next.isPaused()));
-        }
-        return write;
+    private void steer(Persisted<State> write, String partition, Optional<String> position, boolean isPaused) {
+        write.thenSend(
+                entity(SourcePartition.class, SourcePartition.idOf(id(), partition)),
+                new SourcePartition.Steer(position, isPaused));
     }
 
     @Override

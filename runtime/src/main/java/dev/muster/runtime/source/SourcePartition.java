@@ -64,11 +64,10 @@ public final class SourcePartition extends DurableEntity<SourcePartition, Source
     private volatile int pendingCount;
     private volatile Supplier<Optional<String>> deliveryFailure = Optional::empty;
 
-    /** The position is empty until the source's start has arrived. */
+    /** The position is empty before the start, and after a reset has found that the log lacks this partition. */
     public record State(String position, boolean isPaused, long skips) {}
 
-    /** Sets whether the partition is paused, and its position unless that is empty. */
-    public record Steer(String position, boolean isPaused) implements Request<SourcePartition, Void> {}
+    public record Steer(Optional<String> position, boolean isPaused) implements Request<SourcePartition, Void> {}
 
     public record Skip(String position) implements Request<SourcePartition, Boolean> {}
 
@@ -136,8 +135,7 @@ public final class SourcePartition extends DurableEntity<SourcePartition, Source
     }
 
     private Effect<Void> steer(Steer steer) {
-        String position = steer.position().isEmpty() ? state().position() : steer.position();
-        return save(new State(position, steer.isPaused(), state().skips()))
+        return save(new State(steer.position().orElse(state().position()), steer.isPaused(), state().skips()))
                 .thenRun(saved -> onStored(saved, null))
                 .thenDone();
     }
@@ -173,11 +171,12 @@ public final class SourcePartition extends DurableEntity<SourcePartition, Source
                     : Optional.of(batch.rest().lag() + batch.rest().records().size());
         }
         committed = saved;
-        if (source == null || saved.position().isEmpty()) {
+        if (source == null) {
             return;
+        } else if (!saved.position().isEmpty()) {
+            source.reader().onStored(partition(), saved.position());
         }
-        source.reader().onStored(partition(), saved.position());
-        if (saved.isPaused()) {
+        if (saved.isPaused() || saved.position().isEmpty()) {
             source.reader().release(partition());
             await(new CompletableFuture<Void>(), never -> done());
         } else if (batch == null) {

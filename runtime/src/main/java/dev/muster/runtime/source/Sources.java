@@ -111,6 +111,7 @@ public final class Sources implements NodeFeature {
     List<PartitionStatus> localPartitions(String name) {
         return require(name).localPartitions().stream()
                 .map(SourcePartition::status)
+                .filter(status -> !status.position().isEmpty())
                 .toList();
     }
 

@@ -52,11 +52,16 @@ public final class TestLog implements PartitionedLog {
 
     /** Appends a record to the partition that the key's hash selects, and returns it. Its timestamp is the epoch. */
     public LogRecord append(String key, String value) {
-        return append(partitionOf(key), Instant.EPOCH, key.getBytes(UTF_8), value.getBytes(UTF_8), List.of());
+        return append(
+                Math.floorMod(key.hashCode(), partitionCount()),
+                Instant.EPOCH,
+                key.getBytes(UTF_8),
+                value.getBytes(UTF_8),
+                List.of());
     }
 
-    private synchronized int partitionOf(String key) {
-        return Math.floorMod(key.hashCode(), partitions.size());
+    private synchronized int partitionCount() {
+        return partitions.size();
     }
 
     /** Appends a record to a partition, and returns it. */
@@ -105,9 +110,15 @@ public final class TestLog implements PartitionedLog {
 
     /** Replaces the log with an empty one that has as many partitions. */
     public void recreate() {
+        recreate(partitionCount());
+    }
+
+    /** Replaces the log with an empty one that has a given number of partitions. */
+    public void recreate(int partitionCount) {
         change(() -> {
             incarnation++;
-            partitions.replaceAll(old -> new Partition());
+            partitions.clear();
+            IntStream.range(0, partitionCount).forEach(added -> partitions.add(new Partition()));
         });
     }
 

@@ -11,6 +11,10 @@ import dev.muster.postgresql.PostgresqlServer;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.RequestRejected;
+import dev.muster.sharding.bridge.OverdueMessages;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -19,7 +23,10 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -47,6 +54,11 @@ class SourceNodesTest {
 
         Counter() {
             super(0);
+            checkRequests((request, context) -> {
+                if (request.equals(new Next(Integer.MAX_VALUE))) {
+                    throw new RequestRejected("not allowed");
+                }
+            });
             on(
                     Next.class,
                     next -> next.number() < 0
@@ -98,6 +110,78 @@ class SourceNodesTest {
         run(builder -> builder.cassandra(CassandraServer.DATACENTER, address).settings(keyspace));
     }
 
+    @Test
+    void a_store_that_is_set_back_gets_exactly_the_lost_records_again(@TempDir Path backup) throws IOException {
+        appendPhase();
+        try (Node node = builder().start()) {
+            awaitCounters(node);
+        }
+        try (Stream<Path> files = Files.walk(data)) {
+            for (Path file : files.skip(1).toList()) {
+                Files.copy(file, backup.resolve(data.relativize(file)));
+            }
+        }
+        appendPhase();
+        try (Node node = builder().start()) {
+            awaitCounters(node);
+        }
+
+        try (Node restored = builder().data(backup).start()) {
+            awaitCounters(restored);
+        }
+    }
+
+    @Test
+    void a_source_continues_after_a_release_without_it() {
+        try (Node node = builder().start()) {
+            awaitCaughtUp(node);
+        }
+        withoutSource().start().close();
+        appendPhase();
+
+        try (Node node = builder().start()) {
+            awaitCounters(node);
+        }
+    }
+
+    @Test
+    void a_message_that_an_operator_discards_becomes_a_dead_letter() {
+        log.append("key0", String.valueOf(Integer.MAX_VALUE));
+        try (Node node = builder().start()) {
+            OverdueMessages messages = OverdueMessages.of(node.system());
+            OverdueMessages.Row row = await().atMost(PATIENCE)
+                    .until(
+                            () -> messages.list(Duration.ZERO),
+                            rows -> rows.stream().anyMatch(each -> each.attempts() > 2))
+                    .get(0);
+
+            messages.discard(row.type(), row.id(), row.key(), false);
+
+            awaitCaughtUp(node);
+            assertThat(deadLetters).hasSize(1);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void a_function_that_blocks_is_interrupted_and_retried() throws InterruptedException {
+        CountDownLatch calls = new CountDownLatch(2);
+        log.append("key0", "0");
+        Node.Builder builder = withoutSource().source("numbers", log.from(Start.EARLIEST), (record, to) -> {
+            calls.countDown();
+            try {
+                calls.await();
+            } catch (InterruptedException expected) {
+                throw new IllegalStateException(expected);
+            }
+        });
+
+        try (Node node = builder.start()) {
+            assertThat(calls.await(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isTrue();
+            awaitCaughtUp(node);
+        }
+    }
+
     private void run(UnaryOperator<Node.Builder> withStore) {
         try (Node first = withStore.apply(builder()).start()) {
             appendPhase();
@@ -114,26 +198,18 @@ class SourceNodesTest {
 
         try (Node restarted = withStore.apply(builder()).start()) {
             appendPhase();
-            // Asking for the status would activate the partitions, which have to resume by themselves.
-            for (int key = 0; key < KEYS; key++) {
-                var counter = restarted.entity(Counter.class, "key" + key);
-                await().pollDelay(Duration.ZERO)
-                        .atMost(PATIENCE)
-                        .ignoreExceptions()
-                        .untilAsserted(() ->
-                                assertThat(counter.await(new Counter.Get())).isEqualTo(rounds));
-            }
+            awaitCounters(restarted);
             awaitCaughtUp(restarted);
             assertThat(deadLetters).hasSize(4);
         }
     }
 
+    private Node.Builder withoutSource() {
+        return Node.named("counters").port(0).shards(8).data(data).entity(Counter.class, Counter::new);
+    }
+
     private Node.Builder builder() {
-        return Node.named("counters")
-                .port(0)
-                .shards(8)
-                .data(data)
-                .entity(Counter.class, Counter::new)
+        return withoutSource()
                 .source(
                         "numbers",
                         log.from(Start.EARLIEST),
@@ -148,6 +224,18 @@ class SourceNodesTest {
             for (int key = 0; key < KEYS; key++) {
                 log.append("key" + key, String.valueOf(rounds));
             }
+        }
+    }
+
+    /** Asking for the status would activate the partitions, which have to resume by themselves. */
+    private void awaitCounters(Node node) {
+        for (int key = 0; key < KEYS; key++) {
+            var counter = node.entity(Counter.class, "key" + key);
+            await().pollDelay(Duration.ZERO)
+                    .atMost(PATIENCE)
+                    .ignoreExceptions()
+                    .untilAsserted(
+                            () -> assertThat(counter.await(new Counter.Get())).isEqualTo(rounds));
         }
     }
 

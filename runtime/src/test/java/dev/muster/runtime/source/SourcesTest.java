@@ -30,7 +30,9 @@ class SourcesTest {
 
     @AfterEach
     void closeKit() {
-        app.close();
+        if (app != null) {
+            app.close();
+        }
     }
 
     @Test
@@ -275,6 +277,41 @@ class SourcesTest {
         app.settle();
 
         assertThat(paid("ann")).containsExactly("0", "1", "2", "1", "2");
+    }
+
+    @Test
+    void a_reset_removes_the_partitions_that_a_recreated_log_lacks_until_they_return() {
+        log.addPartitions(1);
+        start(Start.EARLIEST, Wallet::route);
+        app.settle();
+        log.recreate(1);
+        app.advance(Duration.ofMinutes(1));
+
+        app.await(source().reset(Start.EARLIEST));
+        app.await(source().resume());
+        app.settle();
+        assertThat(app.await(source().status()).isCaughtUp()).isTrue();
+
+        log.addPartitions(1);
+        log.append("a", "in the second partition");
+        app.settle();
+        assertThat(paid("a")).containsExactly("in the second partition");
+    }
+
+    @Test
+    void the_stored_form_of_a_record_stays_readable() {
+        LogRecord record = RecordText.decode("3", "7,1970-01-01T00:00:01Z,OA==,YW5u,-,aA==,");
+
+        assertThat(record)
+                .usingRecursiveComparison()
+                .isEqualTo(new LogRecord(
+                        "3",
+                        7,
+                        "8",
+                        Instant.ofEpochSecond(1),
+                        "ann".getBytes(UTF_8),
+                        null,
+                        List.of(new LogRecord.Header("h", new byte[0]))));
     }
 
     @Test
