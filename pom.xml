@@ -54,6 +54,7 @@
     <module>deploy</module>
     <module>multi-jvm-tests</module>
     <module>samples</module>
+    <module>samples/wallet</module>
   </modules>
 
   <scm child.scm.connection.inherit.append.path="false" child.scm.developerConnection.inherit.append.path="false" child.scm.url.inherit.append.path="false">
@@ -1226,6 +1227,7 @@
                 <artifact>muster-parent</artifact>
                 <artifact>muster-postgresql-server</artifact>
                 <artifact>muster-samples</artifact>
+                <artifact>muster-wallet-sample</artifact>
               </excludeArtifacts>
             </configuration>
           </plugin>
