@@ -75,7 +75,7 @@ public final class Batches<V> {
      * <p>The node checks that it owns the share and holds its lease, both before and after {@code open}. If opening
      * revokes the earlier resources of the same name, a former owner therefore never writes after its successor.
      *
-     * @param open gets the share's name, such as {@code muster|mails|Order|3}. It consists of the cluster, the consumer,
+     * @param open gets the share's name, such as {@code shop|mails|Order|3}. It consists of the cluster, the consumer,
      *     the entity type and the share's number, so it is the same on every node and in every release
      */
     public static <V, R extends AutoCloseable> Batches<V> perShare(

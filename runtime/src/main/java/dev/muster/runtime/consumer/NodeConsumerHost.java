@@ -80,7 +80,7 @@ final class NodeConsumerHost implements ConsumerHost {
 
     @Override
     public String clusterName() {
-        return node.system().name();
+        return node.settings().clusterName();
     }
 
     @Override

@@ -212,7 +212,7 @@ class BatchesTest {
         }
 
         assertThat(receiver.handled).containsExactly(1L, 2L, 4L);
-        assertThat(names).containsOnly("muster|out|Order|" + ShareLayout.STRIPES.shareOf("Order|a"));
+        assertThat(names).containsOnly("shop|out|Order|" + ShareLayout.STRIPES.shareOf("Order|a"));
         await().atMost(PATIENCE)
                 .untilAsserted(() ->
                         assertThat(receiver.calls).filteredOn("close"::equals).hasSameSizeAs(names));
