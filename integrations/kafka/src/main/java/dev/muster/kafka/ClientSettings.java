@@ -53,8 +53,8 @@ final class ClientSettings {
     private static final Map<String, Object> CONSUMER_DEFAULTS =
             Map.of("fetch.max.wait.ms", 50, "max.partition.fetch.bytes", 512 << 10, "fetch.max.bytes", 4 << 20);
 
-    /** A transaction that begins right after a commit is often refused once, until the brokers have ended the last. */
-    private static final Map<String, Object> PRODUCER_DEFAULTS = Map.of("max.block.ms", 10_000, "retry.backoff.ms", 10);
+    /** Bounds how long an outage can block a share or a dead letter before its status shows the reason. */
+    private static final Map<String, Object> PRODUCER_DEFAULTS = Map.of("max.block.ms", 10_000);
 
     private static final Pattern SECRET_NAME = Pattern.compile("(?i)password|secret|jaas|\\.key$|token$|user\\.info");
     private static final Pattern JAAS_SYNTAX = Pattern.compile("[\\w.]+LoginModule\\b|\\b(username|password)\\s*=");
