@@ -47,6 +47,12 @@ final class NodeConsumerHost implements ConsumerHost {
     /** A batch holds at most this many bytes of stored events, or a single event. */
     private static final int MAX_BATCH_BYTES = 512 << 10;
 
+    /**
+     * How long a new feed holds back its first entry, so that the rest of the store's page joins its batch. A slow
+     * consumer gets a new feed every few calls, and would otherwise see only batches of one.
+     */
+    private static final Duration FIRST_PAGE_TIME = Duration.ofMillis(20);
+
     private static final int CUSTOM_PAGE_SIZE = 500;
     private static final Duration CUSTOM_PAGE_TIME = Duration.ofSeconds(2);
 
@@ -159,14 +165,24 @@ final class NodeConsumerHost implements ConsumerHost {
             boolean includesErasures,
             int maxBatchSize) {
         long minWeight = MAX_BATCH_BYTES / maxBatchSize;
-        return new StreamFeed(follow(typeName, shareId.index(), layout, stored, includesErasures)
+        CompletableFuture<Boolean> firstEntry = new CompletableFuture<>();
+        Source<List<EntityEvent<Object>>, NotUsed> batches = follow(
+                        typeName, shareId.index(), layout, stored, includesErasures)
                 .filter(this::isForConsumers)
                 .take(layout == null ? 1 : Long.MAX_VALUE)
                 .batchWeighted(
                         minWeight * maxBatchSize,
                         entry -> Math.max(minWeight, entry.isGap() ? 0 : StoredSizes.eventBytesOf(entry.event())),
-                        NodeConsumerHost::newListOf,
-                        NodeConsumerHost::append)
+                        entry -> {
+                            firstEntry.complete(true);
+                            return append(new ArrayList<>(), entry);
+                        },
+                        NodeConsumerHost::append);
+        CompletionStage<List<List<EntityEvent<Object>>>> firstPageBuffered = firstEntry.thenApplyAsync(
+                seen -> List.of(), NodeThreads.of(node.system()).delayedUnlessClosed(FIRST_PAGE_TIME));
+        return new StreamFeed(Source.completionStage(firstPageBuffered)
+                .mapConcat(nothing -> nothing)
+                .concatLazy(batches)
                 .runWith(
                         Sink.<List<EntityEvent<Object>>>queue().withAttributes(Attributes.inputBuffer(1, 1)),
                         node.system()));
@@ -250,10 +266,6 @@ final class NodeConsumerHost implements ConsumerHost {
                 || sharding.isStoredEvent(entry.event())
                 || ErasureItems.isErasure(entry)
                 || entry.event() instanceof ConsumerLog.Undecodable;
-    }
-
-    private static <T> List<T> newListOf(T first) {
-        return append(new ArrayList<>(), first);
     }
 
     private static <T> List<T> append(List<T> list, T element) {

@@ -239,6 +239,27 @@ class BatchesTest {
         }
     }
 
+    /** A share reads its backlog anew after a pause, and after every call that takes longer than five seconds. */
+    @Test
+    @Tag("real-time")
+    void the_first_batch_of_a_backlog_has_more_than_its_first_event(@TempDir Path data) {
+        List<Integer> sizes = new CopyOnWriteArrayList<>();
+        try (Node node = onDisk(data)
+                .consumer("out", Order.class, Batches.of(500, events -> completedFuture(sizes.add(events.size()))))
+                .start()) {
+            join(node.consumer("out").pause());
+            for (int cents = 0; cents < 300; cents++) {
+                join(node.entity(Order.class, "a").ask(new Order.Add(cents)));
+            }
+
+            join(node.consumer("out").resume());
+
+            await().atMost(PATIENCE)
+                    .until(() -> sizes.stream().mapToInt(size -> size).sum() == 300);
+            assertThat(sizes.get(0)).isGreaterThan(1);
+        }
+    }
+
     private static Node.Builder onDisk(Path data) {
         return Node.named("shop")
                 .port(0)
