@@ -34,7 +34,9 @@ function showState(state) {
 
 /** Removes user data from the page immediately, even while the node is unreachable. */
 function hideUserData() {
-  ["hot", "memory-entities", "slow-entities", "subscriptions", "topics", "timeline", "views-problems"].forEach((id) => setChildren(id, []));
+  ["hot", "memory-entities", "slow-entities", "subscriptions", "topics", "timeline", "views-problems", "sources-problems"].forEach((id) =>
+    setChildren(id, []),
+  );
   hideProblems();
   hideWorkflows();
   hideLookups();
