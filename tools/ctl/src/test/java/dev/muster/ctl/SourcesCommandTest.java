@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs {@code ctl sources} against a node in this process. Each test has its own source, which counts its records. */
-@Tag("slow")
+@Tag("extended")
 @Tag("real-time")
 class SourcesCommandTest {
     private static final Map<String, TestLog> LOGS = Map.of(
