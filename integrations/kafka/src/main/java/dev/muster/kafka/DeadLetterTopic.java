@@ -11,6 +11,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.header.Headers;
 
 /** Writes dead letters to a topic. */
@@ -33,15 +34,18 @@ final class DeadLetterTopic implements DeadLetters {
     @Override
     public CompletionStage<?> send(DeadLetter letter) {
         CompletableFuture<Boolean> stored = new CompletableFuture<>();
+        Producer<byte[], byte[]> current = producer.get();
         try {
-            Future<?> unused = producer.get().send(toRecord(letter), (metadata, failure) -> {
+            Future<?> unused = current.send(toRecord(letter), (metadata, failure) -> {
                 if (failure == null) {
                     stored.complete(true);
                 } else {
                     stored.completeExceptionally(failure);
                 }
             });
-        } catch (RuntimeException failure) {
+        } catch (KafkaException failure) {
+            // The callback gets the failures of single records. A producer that throws may never work again.
+            producer.discard(current);
             stored.completeExceptionally(failure);
         }
         return stored;

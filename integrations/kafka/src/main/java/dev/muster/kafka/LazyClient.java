@@ -33,6 +33,13 @@ final class LazyClient<T> {
         return current;
     }
 
+    /** Closes a client that has failed for good, unless another has already replaced it. */
+    void discard(T failed) {
+        if (client.compareAndSet(failed, null)) {
+            closer.accept(failed);
+        }
+    }
+
     /** Does not wait for a client that is being created, which {@link #get} then closes. */
     void close() {
         isClosed = true;
