@@ -96,6 +96,14 @@
     </dependency>
     <dependency>
       <groupId>dev.muster</groupId>
+      <artifactId>muster-kafka</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.muster</groupId>
+      <artifactId>muster-kafka-server</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.muster</groupId>
       <artifactId>muster-micrometer</artifactId>
     </dependency>
     <dependency>
@@ -132,6 +140,12 @@
       <groupId>org.apache.cassandra</groupId>
       <artifactId>java-driver-core</artifactId>
     </dependency>
+    <!-- The baseline for ./muster bench kafka. -->
+    <dependency>
+      <groupId>org.apache.pekko</groupId>
+      <artifactId>pekko-connectors-kafka_${scala.binary.version}</artifactId>
+      <version>1.1.0</version>
+    </dependency>
     <!-- The baseline for ./muster bench cassandra. -->
     <dependency>
       <groupId>org.apache.pekko</groupId>
@@ -146,7 +160,7 @@
         </exclusion>
       </exclusions>
     </dependency>
-    <!-- A baseline for ./muster bench hot-entity. -->
+    <!-- A baseline for ./muster bench hot-entity and kafka. -->
     <dependency>
       <groupId>org.apache.pekko</groupId>
       <artifactId>pekko-persistence-jdbc_${scala.binary.version}</artifactId>

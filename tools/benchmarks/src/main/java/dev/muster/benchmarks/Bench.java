@@ -13,6 +13,7 @@ import dev.muster.benchmarks.hot.HotValueBenchmark;
 import dev.muster.benchmarks.journal.CassandraJournalBenchmark;
 import dev.muster.benchmarks.journal.HistoryReadBenchmark;
 import dev.muster.benchmarks.journal.RequestCountBenchmark;
+import dev.muster.benchmarks.kafka.KafkaBenchmark;
 import dev.muster.benchmarks.kit.KitBenchmark;
 import dev.muster.benchmarks.lifecycle.HotEntityBenchmark;
 import dev.muster.benchmarks.lifecycle.KeyRetentionBenchmark;
@@ -119,6 +120,7 @@ public final class Bench {
                     "event writes and recovery on SQLite, followed by the postgresql case",
                     SqliteStoreBenchmark::run),
             POSTGRESQL,
+            new Case("kafka", "a source and the sink, compared with Pekko's Kafka connector", KafkaBenchmark::run),
             PG_PAGES,
             WORKFLOWS,
             new Case(

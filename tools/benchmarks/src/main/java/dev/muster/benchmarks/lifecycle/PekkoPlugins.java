@@ -15,14 +15,14 @@ import java.sql.Statement;
 import java.util.Objects;
 
 /** Sets up Pekko's own persistence plugins, with their defaults except for a longer timeout on Cassandra. */
-final class PekkoPlugins {
+public final class PekkoPlugins {
     /** The schema that the JDBC plugin ships in its jar. */
     private static final String JDBC_SCHEMA = "/schema/postgres/postgres-create-schema.sql";
 
     private PekkoPlugins() {}
 
     /** Returns the settings for the PostgreSQL database or Cassandra keyspace that {@link BenchStore} values select. */
-    static Config prepare(NamedValues store) throws IOException, SQLException {
+    public static Config prepare(NamedValues store) throws IOException, SQLException {
         String location = BenchStore.location(store);
         return store.getString("store").equals("cassandra")
                 ? cassandraConfig(location, store.getString("keyspace"))
