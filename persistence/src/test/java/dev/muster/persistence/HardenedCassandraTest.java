@@ -206,7 +206,7 @@ class HardenedCassandraTest {
         for (int number = 1; number <= 5; number++) {
             writer.write(number, List.of("a secret"));
         }
-        assertThat(countCommitsWith("a secret")).isEqualTo(3);
+        assertThat(countCommitsWith("a secret")).isEqualTo(1); // Only the first write of an owner is conditional.
 
         writer.deleteTo(JournalGenerations.SPAN);
 
