@@ -37,6 +37,9 @@ public final class KafkaBenchmark {
     static final String BARE_TOPIC = "bare-events";
 
     private static final List<String> SUBJECTS = List.of("muster", "pekko");
+    /** The sink's transactions have up to 5,000 records, but usually a few hundred. */
+    private static final List<Integer> RECORDS_PER_TRANSACTION = List.of(500, 5000);
+
     private static final int PARTITIONS = 8;
     private static final int HOT_KEY_DIVISOR = 25;
     private static final int TRICKLE_DIVISOR = 250;
@@ -72,7 +75,7 @@ public final class KafkaBenchmark {
         }
 
         NamedValues ask(String command, int count) throws IOException, InterruptedException {
-            return child.ask(command, NamedValues.empty().with("count", count).with("keys", keys), COMMAND_TIMEOUT);
+            return child.ask(command, NamedValues.empty().with("count", count), COMMAND_TIMEOUT);
         }
     }
 
@@ -111,7 +114,8 @@ public final class KafkaBenchmark {
                             BenchStore.postgresql(database.createDatabase())
                                     .with("broker", broker.address())
                                     .with("topic", variant.label())
-                                    .with("senders", senders));
+                                    .with("senders", senders)
+                                    .with("keys", benchmark.keys));
                 }
                 benchmark.measure();
             } finally {
@@ -193,12 +197,18 @@ public final class KafkaBenchmark {
     private void measureSink(Subject muster) throws IOException, InterruptedException {
         for (int round = -1; round < rounds; round++) {
             double sinkRate = muster.ask("sink", muster.produced).getDouble("rate");
-            double bareRate = muster.ask("produce", muster.produced).getDouble("rate");
-            sheet.reportProgress(
-                    "sink, round " + round + ": " + Math.round(sinkRate) + "/s, bare " + Math.round(bareRate) + "/s");
-            if (round >= 0) {
-                sheet.add("sink", "events/s", "muster", sinkRate);
-                sheet.add("sink", "events/s", "bare", bareRate);
+            for (int batch : RECORDS_PER_TRANSACTION) {
+                NamedValues request =
+                        NamedValues.empty().with("count", muster.produced).with("batch", batch);
+                double bareRate =
+                        muster.child.ask("produce", request, COMMAND_TIMEOUT).getDouble("rate");
+                String cell = "sink, beside " + batch + " records per transaction";
+                sheet.reportProgress(cell + ", round " + round + ": " + Math.round(sinkRate) + "/s, bare "
+                        + Math.round(bareRate) + "/s");
+                if (round >= 0) {
+                    sheet.add(cell, "events/s", "muster", sinkRate);
+                    sheet.add(cell, "events/s", "bare", bareRate);
+                }
             }
         }
     }

@@ -39,7 +39,8 @@ public final class KafkaNode {
                                                     params.getString("broker"),
                                                     KafkaBenchmark.BARE_TOPIC,
                                                     request.getInt("count"),
-                                                    request.getInt("keys"))));
+                                                    params.getInt("keys"),
+                                                    request.getInt("batch"))));
         }
         return NamedValues.empty();
     }
