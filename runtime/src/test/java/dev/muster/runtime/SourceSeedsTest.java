@@ -179,6 +179,10 @@ class SourceSeedsTest {
                 case 10 -> {
                     log.recreate();
                     delete(each -> true, false);
+                    // An added partition that the source has not found yet leaves no trace.
+                    appended.stream()
+                            .filter(each -> Integer.parseInt(each.partition()) >= 2)
+                            .forEach(each -> vanished.add(each.text()));
                 }
                 case 11 -> attempt(app, source.pause());
                 case 12, 13 -> attempt(app, source.resume());
@@ -187,11 +191,11 @@ class SourceSeedsTest {
             }
         }
 
-        /** An added partition may lose records before the source has found it. */
+        /** Unread records that are truncated leave no trace. */
         void delete(Predicate<LogRecord> condition, boolean isTruncation) {
             for (LogRecord record : appended) {
                 if (condition.test(record) && !deleted.contains(record.text())) {
-                    (isTruncation || Integer.parseInt(record.partition()) >= 2 ? vanished : deleted).add(record.text());
+                    (isTruncation ? vanished : deleted).add(record.text());
                 }
             }
         }

@@ -72,7 +72,10 @@ final class TopicAdmin implements AutoCloseable {
     /** Reads the topic's id before the offset, so that a position never has a newer id than its offset. */
     CompletableFuture<Position> resolve(int partition, Start start) {
         return describeShared().thenCompose(description -> {
-            if (start.equals(Start.EARLIEST) || !hasPartition(description, partition)) {
+            if (start.equals(Start.Boundary.ORIGIN)) {
+                return CompletableFuture.completedFuture(
+                        new Position(0, description.topicId().toString(), Optional.empty()));
+            } else if (start.equals(Start.EARLIEST) || !hasPartition(description, partition)) {
                 return earliest(description, partition);
             } else if (start.equals(Start.LATEST)) {
                 return latest(description, partition);

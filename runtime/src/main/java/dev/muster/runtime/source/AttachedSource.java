@@ -176,7 +176,7 @@ final class AttachedSource implements AutoCloseable {
                     List<String> missing = listed.stream()
                             .filter(name -> !stored.contains(name))
                             .toList();
-                    Start start = stored.isEmpty() ? definition.log().start() : Start.EARLIEST;
+                    Start start = stored.isEmpty() ? definition.log().start() : Start.Boundary.ORIGIN;
                     return missing.isEmpty()
                             ? CompletableFuture.completedFuture(stored)
                             : resolve(missing, start)

@@ -18,8 +18,10 @@ public interface Start {
         return new Time(time);
     }
 
-    /** One of the two ends of a partition. */
+    /** An end of a partition. */
     enum Boundary implements Start {
+        /** The first record ever appended. Added partitions start here, so that their position is lost if retention has deleted it. */
+        ORIGIN,
         EARLIEST,
         LATEST
     }

@@ -273,6 +273,8 @@ public final class TestLog implements PartitionedLog {
                                     .mapToLong(LogRecord::offset)
                                     .findFirst()
                                     .orElse(partition.end));
+                } else if (start.equals(Start.Boundary.ORIGIN)) {
+                    return positionOf(partition, 0);
                 } else if (start instanceof Start.Boundary) {
                     return positionOf(partition, start.equals(Start.EARLIEST) ? partition.start : partition.end);
                 }
