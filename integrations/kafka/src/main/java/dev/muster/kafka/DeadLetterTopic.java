@@ -2,6 +2,7 @@ package dev.muster.kafka;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.runtime.source.DeadLetter;
 import dev.muster.runtime.source.DeadLetters;
 import dev.muster.runtime.source.LogRecord;
@@ -16,6 +17,8 @@ import org.apache.kafka.common.header.Headers;
 
 /** Writes dead letters to a topic. */
 final class DeadLetterTopic implements DeadLetters {
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
+
     private final String topic;
     private final ClientSettings settings;
     private final LazyClient<Producer<byte[], byte[]>> producer;
@@ -23,7 +26,7 @@ final class DeadLetterTopic implements DeadLetters {
     DeadLetterTopic(String topic, ClientSettings settings) {
         this.topic = topic;
         this.settings = settings;
-        this.producer = new LazyClient<>(() -> settings.newProducer(null), open -> open.close(Duration.ofSeconds(1)));
+        this.producer = new LazyClient<>(() -> settings.newProducer(null), open -> open.close(CLOSE_TIMEOUT));
     }
 
     @Override
@@ -73,8 +76,15 @@ final class DeadLetterTopic implements DeadLetters {
         headers.remove(name).add(name, value.getBytes(UTF_8));
     }
 
+    /** A producer ignores its own timeout while it waits for a silent broker, which must not delay the node's stop. */
     @Override
     public void close() {
-        producer.close();
+        try (NodeThreads threads = NodeThreads.standalone("muster-kafka-letters")) {
+            Thread closer = threads.newThread("muster-kafka-letters-close", producer::close);
+            closer.start();
+            closer.join(2 * CLOSE_TIMEOUT.toMillis());
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
     }
 }

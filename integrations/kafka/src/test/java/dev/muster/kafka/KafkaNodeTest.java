@@ -8,10 +8,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import dev.muster.runtime.Node;
+import dev.muster.runtime.source.DeadLetter;
+import dev.muster.runtime.source.DeadLetters;
 import dev.muster.runtime.source.LogRecord;
 import dev.muster.runtime.source.PartitionStatus;
 import dev.muster.runtime.source.Source;
 import dev.muster.runtime.source.Start;
+import dev.muster.runtime.source.TestLog;
 import dev.muster.runtime.source.UnreadableRecord;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -21,6 +24,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -96,10 +100,15 @@ class KafkaNodeTest {
     }
 
     @Test
-    void a_broker_that_never_responds_delays_neither_the_start_nor_the_stop() throws IOException {
+    void a_broker_that_never_responds_prevents_neither_the_start_nor_the_stop() throws IOException {
         try (ServerSocket silent = new ServerSocket(0, 100, InetAddress.getLoopbackAddress())) {
-            Map<String, Object> settings =
-                    Map.of("bootstrap.servers", "127.0.0.1:" + silent.getLocalPort(), "max.block.ms", 300_000);
+            Map<String, Object> settings = Map.of(
+                    "bootstrap.servers",
+                    "127.0.0.1:" + silent.getLocalPort(),
+                    "max.block.ms",
+                    300_000,
+                    "request.timeout.ms",
+                    5_000);
             long stopNanos;
             try (Node node = wallet(data, settings, "payments", "letters")
                     .consumer("out", Account.class, Kafka.sink("events", settings, event -> bytes("paid")))
@@ -111,11 +120,26 @@ class KafkaNodeTest {
                 stopNanos = System.nanoTime();
             }
 
-            Duration stop = Duration.ofNanos(System.nanoTime() - stopNanos);
-            System.out.println("The node stopped in " + stop);
-            assertThat(stop).isLessThan(Duration.ofSeconds(30));
+            assertThat(Duration.ofNanos(System.nanoTime() - stopNanos)).isLessThan(Duration.ofSeconds(30));
             awaitTrue(() ->
                     !hasThread("muster-kafka") && !hasThread("kafka-producer-network-thread | producer-wallet|out"));
+        }
+    }
+
+    @Test
+    void dead_letters_close_while_their_producer_waits_for_a_broker_that_never_responds() throws IOException {
+        try (ServerSocket silent = new ServerSocket(0, 100, InetAddress.getLoopbackAddress())) {
+            Map<String, Object> settings =
+                    Map.of("bootstrap.servers", "127.0.0.1:" + silent.getLocalPort(), "max.block.ms", 500);
+            DeadLetters letters = Kafka.deadLetters("letters", settings).open();
+            DeadLetter letter =
+                    new DeadLetter("id", "source", new TestLog(1).append("ann", "?"), Optional.empty(), "no");
+            assertThat(letters.send(letter)).failsWithin(LogContract.PATIENCE);
+            long startNanos = System.nanoTime();
+
+            letters.close();
+
+            assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isLessThan(Duration.ofSeconds(15));
         }
     }
 
