@@ -205,6 +205,7 @@ abstract class LogContract {
 
         PositionLost lost = lossAt(stored);
         assertThat(lost).hasMessageContaining("retention has deleted the offsets 0 to 1");
+        assertThat(lossAt(resolve("0", Start.Boundary.ORIGIN))).hasMessage(lost.getMessage());
         assertThat(catchThrowable(() -> join(reader.lag("0", stored)))).hasCauseInstanceOf(PositionLost.class);
         assertThat(readOne("1", resolve("1", Start.EARLIEST)).text()).isEqualTo("other");
         assertThat(lossAt(stored)).hasMessage(lost.getMessage());
