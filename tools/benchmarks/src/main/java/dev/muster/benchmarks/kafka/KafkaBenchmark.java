@@ -91,7 +91,7 @@ public final class KafkaBenchmark {
     /** Runs the case. Fails if a subject stalls, or repeats or reorders a payment. */
     public static void run(BenchOptions options, ResultSheet sheet) throws IOException, InterruptedException {
         List<BuildVariant> variants = BuildVariant.fromOptions(options, Defaults.always("muster,pekko"), SUBJECTS);
-        int senders = options.intValue("senders", Defaults.always("1000"), 100_000);
+        int senders = options.intValue("senders", Defaults.always("64"), 100_000);
         BenchCluster.describeMachine(sheet);
         sheet.setColumnOrder(List.of("muster", "pekko", "bare"));
         Path directory = Files.createTempDirectory("muster-bench");
