@@ -141,12 +141,20 @@ class MetricsPageTest {
     private static List<Row> rowsOf(MarkdownPage page) {
         return page.tables("Prometheus name").stream()
                 .flatMap(table -> table.rows().stream())
-                .map(cells -> new Row(
-                        MarkdownPage.codeSpans(cells.get(0)).get(0),
-                        MarkdownPage.codeSpans(cells.get(1)).get(0),
-                        cells.get(2),
-                        new TreeSet<>(MarkdownPage.codeSpans(cells.get(3)))))
+                .map(MetricsPageTest::rowOf)
                 .toList();
+    }
+
+    /** Derives the Micrometer name by the rules that the page states. */
+    private static Row rowOf(List<String> cells) {
+        String name = MarkdownPage.codeSpans(cells.get(0)).get(0);
+        String type = cells.get(1);
+        String suffix = type.equals("histogram") ? "_(seconds|bytes)$" : "_total$";
+        return new Row(
+                name,
+                name.replaceFirst(suffix, "").replace('_', '.'),
+                type,
+                new TreeSet<>(MarkdownPage.codeSpans(cells.get(2))));
     }
 
     /** Derives the Micrometer name, because a metric that has no values yet is not in the registry. */
