@@ -84,6 +84,14 @@ final class ClientSettings {
     }
 
     static ClientSettings forReading(Map<?, ?> given) {
+        try {
+            Class.forName("org.apache.kafka.clients.consumer.CloseOptions", false, Consumer.class.getClassLoader());
+        } catch (ClassNotFoundException tooOld) {
+            throw new IllegalStateException(
+                    "a Kafka source needs kafka-clients 4.1 or later, but the class path has an older version. Spring"
+                            + " Boot 3 selects one, so set its property kafka.version",
+                    tooOld);
+        }
         return new ClientSettings(given, FIXED_FOR_READING);
     }
 

@@ -29,6 +29,8 @@ public final class Kafka {
     /**
      * Returns a topic for a source to read. Muster stores the positions itself, and copies them to a consumer group only
      * so that Kafka's tools can show the lag. That group is {@code group.id}, or else {@code <cluster>.<source>}.
+     *
+     * @throws IllegalStateException if {@code kafka-clients} is older than 4.1
      */
     public static PartitionedLog topic(String name, Map<?, ?> settings) {
         requireTopicName(name);

@@ -4,6 +4,7 @@ import dev.muster.membership.threads.NodeThreads;
 import dev.muster.runtime.source.PositionLost;
 import dev.muster.runtime.source.Start;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -17,6 +18,7 @@ import org.apache.kafka.clients.admin.DescribeConsumerGroupsOptions;
 import org.apache.kafka.clients.admin.DescribeTopicsOptions;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
 import org.apache.kafka.clients.admin.ListOffsetsOptions;
+import org.apache.kafka.clients.admin.ListOffsetsResult;
 import org.apache.kafka.clients.admin.ListOffsetsResult.ListOffsetsResultInfo;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
@@ -37,6 +39,10 @@ final class TopicAdmin implements AutoCloseable {
     private final Executor executor;
     private final LazyClient<Admin> admin;
     private @Nullable CompletableFuture<TopicDescription> sharedDescription;
+    private @Nullable CompletableFuture<Ends> sharedEnds;
+
+    /** The first and the last offsets of all partitions, each of which can arrive or fail by itself. */
+    private record Ends(TopicDescription description, ListOffsetsResult earliest, ListOffsetsResult latest) {}
 
     TopicAdmin(String topic, ClientSettings settings, NodeThreads threads, String threadName) {
         this.topic = topic;
@@ -95,14 +101,40 @@ final class TopicAdmin implements AutoCloseable {
     }
 
     CompletableFuture<Long> lag(int partition, Position position) {
-        return describeShared()
-                .thenCompose(description -> earliest(description, partition)
-                        .thenCombine(latest(description, partition), (earliest, latest) -> {
-                            findDeletion(position, earliest).ifPresent(lost -> {
-                                throw lost;
-                            });
-                            return Math.max(0, latest.offset() - position.offset());
-                        }));
+        return queryEndsShared()
+                .thenCompose(ends -> positionIn(ends.description(), partition, client -> ends.earliest())
+                        .thenCombine(
+                                positionIn(ends.description(), partition, client -> ends.latest()),
+                                (earliest, latest) -> {
+                                    findDeletion(position, earliest).ifPresent(lost -> {
+                                        throw lost;
+                                    });
+                                    return Math.max(0, latest.offset() - position.offset());
+                                }));
+    }
+
+    /**
+     * Joins the queries that have not been sent yet. The client has one request in flight for each broker, so queries for
+     * each partition would hold up the fetcher's.
+     */
+    private synchronized CompletableFuture<Ends> queryEndsShared() {
+        if (sharedEnds == null || sharedEnds.isDone()) {
+            sharedEnds = describe()
+                    .thenApplyAsync(
+                            description -> new Ends(
+                                    description,
+                                    listAll(description, OffsetSpec.earliest()),
+                                    listAll(description, OffsetSpec.latest())),
+                            executor);
+        }
+        return sharedEnds;
+    }
+
+    private ListOffsetsResult listAll(TopicDescription description, OffsetSpec spec) {
+        Map<TopicPartition, OffsetSpec> specs = new HashMap<>();
+        description.partitions().forEach(each -> specs.put(new TopicPartition(topic, each.partition()), spec));
+        return admin.get()
+                .listOffsets(specs, new ListOffsetsOptions(IsolationLevel.READ_COMMITTED).timeoutMs(TIMEOUT_MILLIS));
     }
 
     /**
@@ -211,13 +243,20 @@ final class TopicAdmin implements AutoCloseable {
 
     private CompletableFuture<Position> listOffset(
             TopicDescription description, int partition, OffsetSpec spec, IsolationLevel isolation) {
+        ListOffsetsOptions options = new ListOffsetsOptions(isolation).timeoutMs(TIMEOUT_MILLIS);
+        return positionIn(
+                description,
+                partition,
+                client -> client.listOffsets(Map.of(new TopicPartition(topic, partition), spec), options));
+    }
+
+    private CompletableFuture<Position> positionIn(
+            TopicDescription description, int partition, Function<Admin, ListOffsetsResult> query) {
         if (!hasPartition(description, partition)) {
             return CompletableFuture.completedFuture(new Position(0, idOf(description), Optional.empty()));
         }
         TopicPartition key = new TopicPartition(topic, partition);
-        ListOffsetsOptions options = new ListOffsetsOptions(isolation).timeoutMs(TIMEOUT_MILLIS);
-        CompletableFuture<ListOffsetsResultInfo> result =
-                call(client -> client.listOffsets(Map.of(key, spec), options).partitionResult(key));
+        CompletableFuture<ListOffsetsResultInfo> result = call(client -> query.apply(client).partitionResult(key));
         return result.thenApply(found -> new Position(found.offset(), idOf(description), found.leaderEpoch()));
     }
 

@@ -3,9 +3,11 @@ package dev.muster.runtime.consumer;
 import dev.muster.persistence.EntityEvent;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * The function of a general consumer that handles several events in one call, each at least once.
@@ -105,6 +107,25 @@ public final class Batches<V> {
                     resource,
                     dispatch(
                             events -> onEvents.apply(resource, events), erasure -> onErasure.apply(resource, erasure)));
+        });
+    }
+
+    /**
+     * Returns a function that handles only the events and gaps that pass a test. The others count as handled. Erasures
+     * always pass.
+     */
+    public Batches<V> filter(Predicate<? super EntityEvent<V>> isWanted) {
+        Objects.requireNonNull(isWanted, "isWanted");
+        return new Batches<>(maxEvents, handlesErasures, share -> {
+            Writer<V> writer = opener.apply(share);
+            return new Writer<V>(writer.resource(), items -> {
+                List<EntityEvent<V>> wanted = items.stream()
+                        .filter(item -> ErasureItems.isErasure(item) || isWanted.test(item))
+                        .toList();
+                return wanted.isEmpty()
+                        ? CompletableFuture.completedFuture(true)
+                        : writer.write().apply(wanted);
+            });
         });
     }
 

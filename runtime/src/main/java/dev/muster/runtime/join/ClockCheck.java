@@ -34,6 +34,15 @@ final class ClockCheck {
     }
 
     Optional<Risk> findRisk(Collection<NodeId> members) {
+        return findRisk(members, 0);
+    }
+
+    /** A member's own clock counts too, so that two wrong clocks among four do not outvote the right ones. */
+    Optional<Risk> findRiskOfMember(Collection<NodeId> others) {
+        return findRisk(others, 1);
+    }
+
+    private Optional<Risk> findRisk(Collection<NodeId> members, int ownVotes) {
         List<Long> known = members.stream()
                 .map(member -> leads.get(member.contactPoint()))
                 .filter(Objects::nonNull)
@@ -42,7 +51,7 @@ final class ClockCheck {
         List<Long> far = known.stream()
                 .filter(lead -> Math.abs(lead) > MAX_DIFFERENCE.toMillis())
                 .toList();
-        if (far.size() * 2 <= known.size()) {
+        if (far.size() * 2 <= known.size() + ownVotes) {
             return Optional.empty();
         }
         long lead = far.get(far.size() / 2);

@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
 final class ClockWatch {
     static final Duration INTERVAL = Duration.ofMinutes(1);
 
-    private static final int ASKED_MEMBERS = 3;
+    private static final int ASKED_MEMBERS = 8;
     /** With one answer, either clock may be the wrong one. */
     private static final int MIN_ANSWERS = 2;
 
@@ -57,7 +57,7 @@ final class ClockWatch {
                         .toArray(CompletableFuture[]::new))
                 .whenComplete((answered, failure) -> {
                     if (clocks.answerCount() >= MIN_ANSWERS) {
-                        fault = clocks.findRisk(asked)
+                        fault = clocks.findRiskOfMember(asked)
                                 .filter(risk -> !accepted.contains(risk))
                                 .map(Risk::description);
                     }

@@ -171,18 +171,37 @@ final class AttachedSource implements AutoCloseable {
             return CompletableFuture.completedFuture(null);
         }
         return entity().ask(new SourceEntity.Describe())
-                .thenCompose(description -> {
-                    List<String> stored = description.partitions();
-                    List<String> missing = listed.stream()
-                            .filter(name -> !stored.contains(name))
-                            .toList();
-                    Start start = stored.isEmpty() ? definition.log().start() : Start.Boundary.ORIGIN;
-                    return missing.isEmpty()
-                            ? CompletableFuture.completedFuture(stored)
-                            : resolve(missing, start)
-                                    .thenCompose(places -> entity().ask(new SourceEntity.Add(stored.size(), places)));
-                })
+                // These queries also start the partitions, which a cluster may not have remembered through a full stop.
+                .thenCompose(description ->
+                        forAll(description.partitions(), name -> entityOf(name).ask(new SourcePartition.GetStatus())))
+                .thenCompose(statuses -> addMissing(listed, statuses))
                 .thenAccept(stored -> known = stored.containsAll(listed) ? listed : List.of());
+    }
+
+    private CompletionStage<List<String>> addMissing(List<String> listed, List<PartitionStatus> statuses) {
+        List<String> stored = statuses.stream().map(PartitionStatus::partition).toList();
+        List<String> missing =
+                listed.stream().filter(name -> !stored.contains(name)).toList();
+        if (missing.isEmpty()) {
+            return CompletableFuture.completedFuture(stored);
+        }
+        CompletionStage<List<Place>> places = stored.isEmpty()
+                ? resolve(missing, definition.log().start())
+                : requireSameLog(statuses).thenCompose(same -> resolve(missing, Start.Boundary.ORIGIN));
+        return places.thenCompose(resolved -> entity().ask(new SourceEntity.Add(stored.size(), resolved)));
+    }
+
+    /** The further partitions of a replaced log are not new, and may have copies of records that have taken effect. */
+    private CompletionStage<Void> requireSameLog(List<PartitionStatus> statuses) {
+        return forAll(
+                        statuses,
+                        status -> lag(status.partition(), status.position()).handle((lag, failure) -> failure == null))
+                .thenAccept(isValid -> {
+                    if (!isValid.contains(true)) {
+                        throw new IllegalStateException("the log has more partitions, but confirms none of the stored"
+                                + " positions; if it has been replaced, reset the source");
+                    }
+                });
     }
 
     /** A reset may remove partitions, which must be found again if they return. */

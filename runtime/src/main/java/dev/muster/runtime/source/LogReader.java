@@ -27,7 +27,10 @@ public interface LogReader extends AutoCloseable {
      */
     CompletionStage<LogBatch> read(String partition, String position, int maxRecords, int maxBytes);
 
-    /** Returns the number of offsets from a position to the end of its partition. It may run during a read. */
+    /**
+     * Returns the number of offsets from a position to the end of its partition, or fails if the position belongs to
+     * another log. It may run during a read.
+     */
     CompletionStage<Long> lag(String partition, String position);
 
     /** Reports a position that Muster has stored, so that the log's own tools can show the lag. */

@@ -153,8 +153,11 @@ public final class Source {
      *     without any change if the log cannot resolve the start
      */
     public CompletionStage<Void> reset(Start start) {
+        // The first result only shows that the start is valid, because a running source can pass it before the pause.
         return resolve(start)
-                .thenCompose(places -> pause().thenCompose(paused -> change(new SourceEntity.Reset(places))))
+                .thenCompose(valid -> pause())
+                .thenCompose(paused -> resolve(start))
+                .thenCompose(places -> change(new SourceEntity.Reset(places)))
                 .whenComplete((done, failure) -> source.forgetPartitions());
     }
 

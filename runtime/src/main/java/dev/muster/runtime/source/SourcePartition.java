@@ -131,6 +131,12 @@ public final class SourcePartition extends DurableEntity<SourcePartition, Source
         if (source != null) {
             source.register(this);
             onStored(state(), null);
+        } else if (!state().isPaused()) {
+            LOG.warn(
+                    "The source [{}] is stalled in partition {}, because this node was started without it. Register it"
+                            + " on every node, or pause it before you remove it",
+                    sourceName(),
+                    partition());
         }
     }
 

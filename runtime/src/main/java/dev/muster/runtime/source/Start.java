@@ -20,7 +20,7 @@ public interface Start {
 
     /** An end of a partition. */
     enum Boundary implements Start {
-        /** The first record ever appended. Added partitions start here, so that their position is lost if retention has deleted it. */
+        /** The first record ever appended. Added partitions start here, so they stall if retention has deleted it. */
         ORIGIN,
         EARLIEST,
         LATEST

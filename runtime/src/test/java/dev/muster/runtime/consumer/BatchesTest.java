@@ -84,6 +84,16 @@ class BatchesTest {
     }
 
     @Test
+    void a_filter_leaves_out_events_and_empty_batches() {
+        ConsumerKit<Order, Order.Added> kit = ConsumerKit.of(
+                Order.class, receiver.perShare(2).filter(event -> event.event().cents() > 0));
+
+        kit.read(orderWith(1, -2, -3, -4, 5));
+
+        assertThat(receiver.calls).containsSequence("open", "[1]", "[5]");
+    }
+
+    @Test
     void a_failure_names_the_event_that_fails_alone_and_reopens_the_resource() {
         ConsumerKit<Order, Order.Added> kit = ConsumerKit.of(Order.class, receiver.perShare(8));
 

@@ -32,6 +32,16 @@ class ClockCheckTest {
     }
 
     @Test
+    void a_member_is_only_outvoted_by_most_of_the_cluster() {
+        respond(NOW - HOUR, 5);
+        respond(NOW - HOUR, 5);
+        assertThat(check.findRiskOfMember(members)).isPresent();
+
+        respond(NOW, 5);
+        assertThat(check.findRiskOfMember(members)).isEmpty();
+    }
+
+    @Test
     void one_member_with_a_wrong_clock_keeps_nobody_out() {
         respond(NOW + HOUR, 5);
         respond(NOW, 5);

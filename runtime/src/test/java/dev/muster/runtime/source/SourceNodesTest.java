@@ -145,6 +145,29 @@ class SourceNodesTest {
     }
 
     @Test
+    @Tag("slow")
+    void a_source_that_began_beside_an_older_call_only_member_continues_after_a_full_stop() {
+        Node first = withoutSource().start();
+        try (Node caller = Node.named("counters")
+                .port(0)
+                .shards(8)
+                .seeds(first.self().node().address())
+                .calls(Counter.class, Counter::new)
+                .start()) {
+            Node second = builder().seeds(caller.self().node().address()).start();
+            first.close();
+            try (second) {
+                awaitCaughtUp(second);
+            }
+        }
+        appendPhase();
+
+        try (Node restarted = builder().start()) {
+            awaitCounters(restarted);
+        }
+    }
+
+    @Test
     void a_message_that_an_operator_discards_becomes_a_dead_letter() {
         log.append("key0", String.valueOf(Integer.MAX_VALUE));
         try (Node node = builder().start()) {

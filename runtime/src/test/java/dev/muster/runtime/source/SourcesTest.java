@@ -11,8 +11,10 @@ import dev.muster.sharding.RequestRejected;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
@@ -277,6 +279,43 @@ class SourcesTest {
         app.settle();
 
         assertThat(paid("ann")).containsExactly("0", "1", "2", "1", "2");
+    }
+
+    @Test
+    void a_reset_to_the_end_of_a_busy_log_repeats_no_record() {
+        Set<Long> produced = new HashSet<>();
+        start(Start.EARLIEST, (record, to) -> {
+            Wallet.route(record, to);
+            if (record.offset() < 300 && produced.add(record.offset())) {
+                append("" + (record.offset() + 1));
+            }
+        });
+        app.settle();
+        append("0");
+
+        app.await(source().reset(Start.LATEST));
+        app.await(source().resume());
+        app.settle();
+
+        assertThat(paid("ann")).isNotEmpty().doesNotHaveDuplicates();
+    }
+
+    @Test
+    void the_further_partitions_of_a_replaced_log_wait_for_the_reset() {
+        append("1");
+        start(Start.EARLIEST, Wallet::route);
+        app.settle();
+
+        log.recreate(2);
+        log.append(1, Instant.EPOCH, "ann".getBytes(UTF_8), "1".getBytes(UTF_8), List.of());
+        app.advance(Duration.ofMinutes(1));
+        assertThatThrownBy(app::settle).hasMessageContaining("reset the source");
+
+        app.await(source().reset(Start.LATEST));
+        app.await(source().resume());
+        log.append(1, Instant.EPOCH, "ann".getBytes(UTF_8), "2".getBytes(UTF_8), List.of());
+        app.settle();
+        assertThat(paid("ann")).containsExactly("1", "2");
     }
 
     @Test
