@@ -10,6 +10,7 @@ import dev.muster.entities.entity.EntityFailure;
 import dev.muster.entities.entity.EntityInstance;
 import dev.muster.entities.entity.Turn;
 import dev.muster.entities.foundation.observation.EntityStep.Result;
+import dev.muster.entities.foundation.request.FailureCodec;
 import dev.muster.entities.foundation.request.InboxNotice;
 import dev.muster.entities.outbox.MessageRelay.SendOutcome;
 import dev.muster.entityapi.codec.Decoded;
@@ -74,6 +75,9 @@ final class ReplyTurn extends Turn {
                 List<BehaviorOutput> outputs = runHandler(Answer.class, message.trace(), message.context(), ofObserver);
                 relay.tracker().beginReply(message);
                 perform(outputs);
+            } else if (behavior.entity() instanceof OutboxObserver && FailureCodec.REPLY_LOST.equals(code)) {
+                // The receiver has not decided, so only an operator may give up the source's record.
+                onFailed(rejected);
             } else if (!tryRunHandler(
                     request -> behavior.receiveRejection(message.tag(), request, code, reason, rejected.outcome()))) {
                 String advice = outbox.isOrphaned(message)

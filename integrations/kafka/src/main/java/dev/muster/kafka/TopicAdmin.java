@@ -173,7 +173,8 @@ final class TopicAdmin implements AutoCloseable {
         if (!position.topicId().equals(earliest.topicId())) {
             return Optional.of(new PositionLost(
                     "the Kafka topic [" + topic + "] has been recreated or replaced: its id is [" + earliest.topicId()
-                            + "], and was [" + position.topicId() + "]",
+                            + "], and was [" + position.topicId() + "]. A skip reads it from its first record, so"
+                            + " reset the source instead if it has copies of the old records",
                     earliest.toString()));
         } else if (position.offset() < earliest.offset()) {
             return Optional.of(new PositionLost(
@@ -256,7 +257,8 @@ final class TopicAdmin implements AutoCloseable {
             return CompletableFuture.completedFuture(new Position(0, idOf(description), Optional.empty()));
         }
         TopicPartition key = new TopicPartition(topic, partition);
-        CompletableFuture<ListOffsetsResultInfo> result = call(client -> query.apply(client).partitionResult(key));
+        CompletableFuture<ListOffsetsResultInfo> result =
+                call(client -> query.apply(client).partitionResult(key));
         return result.thenApply(found -> new Position(found.offset(), idOf(description), found.leaderEpoch()));
     }
 

@@ -7,7 +7,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.muster.runtime.ApplicationKit;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.consumer.Sender;
+import dev.muster.sharding.EventSourcedEntity;
+import dev.muster.sharding.Request;
 import dev.muster.sharding.RequestRejected;
+import dev.muster.sharding.Waiting;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -29,6 +32,26 @@ class SourcesTest {
     private final DeadLetters deadLetters = letter -> CompletableFuture.completedFuture(letters.add(letter));
     private String brokenWallet = "";
     private ApplicationKit app;
+
+    /** Defers its reply until a pipe ends, which never happens. */
+    static final class Waiter extends EventSourcedEntity<Waiter, Long, Wallet.Paid> {
+        record Wait() implements Request<Waiter, Void> {}
+
+        private final Waiting<Void> waiting = new Waiting<>();
+
+        Waiter() {
+            super(0L);
+            on(Wait.class, wait -> {
+                pipe("check", new CompletableFuture<Boolean>(), result -> wait);
+                return replyLater(waiting);
+            });
+        }
+
+        @Override
+        protected Long apply(Long count, Wallet.Paid paid) {
+            return count + 1;
+        }
+    }
 
     @AfterEach
     void closeKit() {
@@ -172,6 +195,26 @@ class SourcesTest {
         app.settle();
         assertThat(paid("ann"))
                 .isEqualTo(IntStream.range(0, 1200).mapToObj(String::valueOf).toList());
+    }
+
+    @Test
+    void a_record_whose_outcome_a_crash_has_left_unknown_stays_pending() {
+        append("1");
+        app = ApplicationKit.of(
+                Node.named("wallets")
+                        .entity(Waiter.class, Waiter::new)
+                        .source(
+                                "payments",
+                                log.from(Start.EARLIEST),
+                                (record, to) -> to.send(Waiter.class, record.key(), new Waiter.Wait())),
+                1);
+        app.advance(Duration.ofSeconds(3));
+
+        app.restart();
+
+        PartitionStatus status = statusAfterAMinute();
+        assertThat(status.pendingMessages()).isOne();
+        assertThat(status.stall().orElseThrow()).contains("unknown");
     }
 
     @Test
