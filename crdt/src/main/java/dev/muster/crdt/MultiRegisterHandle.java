@@ -3,6 +3,7 @@ package dev.muster.crdt;
 import dev.muster.membership.Subscription;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * A handle on a replicated multi-value register, which keeps all concurrently written values so that the application
@@ -18,6 +19,14 @@ public interface MultiRegisterHandle<T> extends Replicated<Set<T>>, Deletable {
      * @throws TooLarge if the encoded value exceeds 64 KiB, in which case the register is unchanged
      */
     void set(T value);
+
+    /**
+     * Replaces the values with one that is computed from them, atomically on this node, so that a value that arrives in the
+     * meantime is not dropped unseen. The rules and exceptions are those of {@link RegisterHandle#update}.
+     *
+     * @param function receives the {@link #values}, and must have no side effects
+     */
+    void update(Function<? super Set<T>, ? extends T> function);
 
     /**
      * Returns the values in this node's copy, ordered by their encoded bytes. The set is empty if the register was

@@ -3,6 +3,7 @@ package dev.muster.crdt;
 import dev.muster.membership.Subscription;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 
 /**
  * A handle on a replicated last-writer-wins register, ordered by hybrid logical time. A write always wins over the
@@ -17,6 +18,22 @@ public interface RegisterHandle<T> extends Replicated<Optional<T>>, Deletable {
      * @throws TooLarge if the encoded value exceeds 64 KiB, in which case the register is unchanged
      */
     void set(T value);
+
+    /**
+     * Replaces the value with a function of it, atomically on this node: no write that this node makes or receives in the
+     * meantime is overwritten unseen. Concurrent writes on other nodes still conflict, and the last one wins.
+     *
+     * <pre>{@code
+     * node.registers().get("highest-bid", Element.longs()).update(0L, highest -> Math.max(highest, bid));
+     * }</pre>
+     *
+     * @param initial the function's argument if the register has no value
+     * @param function runs on the calling thread, and must have no side effects, because it runs again if the value changes
+     *     meanwhile. In an entity's handler, it also runs again when the handler's write has committed
+     * @throws TooLarge if the encoded result exceeds 64 KiB, in which case the register is unchanged
+     * @throws IllegalStateException if the {@link Element} cannot decode a value that another node wrote
+     */
+    void update(T initial, UnaryOperator<T> function);
 
     /**
      * Returns the value in this node's copy, or empty if the register has no value. Wait-free.

@@ -1,5 +1,8 @@
 package dev.muster.crdt;
 
+import dev.muster.crdt.causal.Delta;
+import java.util.function.UnaryOperator;
+import java.util.function.Function;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
 import dev.muster.crdt.element.DerivedElements;
@@ -245,18 +248,29 @@ interface StoreBackedValues extends Values {
             implements RegisterHandle<T>, SlotHandle<Optional<T>> {
         @Override
         public void set(T value) {
+            store.update(slot.shardNumber(), toWrite(value));
+        }
+
+        @Override
+        public void update(T initial, UnaryOperator<T> function) {
+            store.readAndUpdate(slot.key(), shard -> toWrite(function.apply(valueIn(shard).orElse(initial))));
+        }
+
+        private Function<Shard, Delta> toWrite(T value) {
             byte[] bytes = CrdtStore.requireValidElement(key(), element.encode().apply(value));
-            store.update(slot.shardNumber(), shard -> {
+            return shard -> {
                 LWWRegister register = LWWRegister.in(shard, slot.key());
                 return register.written(store.nextTimestampAfter(register.time()), store.replica(), bytes);
-            });
+            };
         }
 
         @Override
         public Optional<T> value() {
-            return LWWRegister.in(store.visibleShard(slot.shardNumber()), slot.key())
-                    .value()
-                    .map(bytes -> HandleContext.decode(key(), element, bytes));
+            return valueIn(store.visibleShard(slot.shardNumber()));
+        }
+
+        private Optional<T> valueIn(Shard shard) {
+            return LWWRegister.in(shard, slot.key()).value().map(bytes -> HandleContext.decode(key(), element, bytes));
         }
 
         @Override
@@ -275,16 +289,26 @@ interface StoreBackedValues extends Values {
             implements MultiRegisterHandle<T>, SlotHandle<Set<T>> {
         @Override
         public void set(T value) {
+            store.update(slot.shardNumber(), toWrite(value));
+        }
+
+        @Override
+        public void update(Function<? super Set<T>, ? extends T> function) {
+            store.readAndUpdate(slot.key(), shard -> toWrite(function.apply(valuesIn(shard))));
+        }
+
+        private Function<Shard, Delta> toWrite(T value) {
             byte[] bytes = CrdtStore.requireValidElement(key(), element.encode().apply(value));
-            store.update(
-                    slot.shardNumber(),
-                    shard -> MVRegister.in(shard, slot.key()).written(store.replica(), bytes));
+            return shard -> MVRegister.in(shard, slot.key()).written(store.replica(), bytes);
         }
 
         @Override
         public Set<T> values() {
-            MVRegister register = MVRegister.in(store.visibleShard(slot.shardNumber()), slot.key());
-            return HandleContext.decodeAll(key(), element, register::forEach);
+            return valuesIn(store.visibleShard(slot.shardNumber()));
+        }
+
+        private Set<T> valuesIn(Shard shard) {
+            return HandleContext.decodeAll(key(), element, MVRegister.in(shard, slot.key())::forEach);
         }
 
         @Override

@@ -14,6 +14,9 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import dev.muster.crdt.causal.Shard;
+import dev.muster.membership.threads.HeldEffects;
 import org.junit.jupiter.api.Test;
 
 class StoreBackedValuesTest {
@@ -87,6 +90,73 @@ class StoreBackedValuesTest {
         register.delete();
 
         assertThat(register.value()).isEmpty();
+    }
+
+    @Test
+    void concurrent_updates_of_a_register_on_one_node_all_count() {
+        RegisterHandle<Long> register = values.registers().get("sum", Element.longs());
+
+        IntStream.range(0, 2000).parallel().forEach(number -> register.update(0L, sum -> sum + 1));
+
+        assertThat(register.value()).contains(2000L);
+    }
+
+    @Test
+    void an_update_runs_again_if_the_register_is_written_meanwhile() {
+        RegisterHandle<String> register = values.registers().get("text", Element.strings());
+        List<String> arguments = new ArrayList<>();
+
+        register.update("initial", text -> {
+            if (arguments.isEmpty()) {
+                CompletableFuture.runAsync(() -> register.set("other")).join();
+            }
+            arguments.add(text);
+            return text + "!";
+        });
+
+        assertThat(arguments).containsExactly("initial", "other");
+        assertThat(register.value()).contains("other!");
+    }
+
+    @Test
+    void the_held_update_of_a_handler_applies_to_the_value_at_its_commit() {
+        RegisterHandle<Long> register = values.registers().get("sum", Element.longs());
+        HeldEffects handler = new HeldEffects(true, call -> {});
+        HeldEffects.Source outer = HeldEffects.replaceSource(creates -> handler);
+        try {
+            register.update(0L, sum -> sum + 1);
+        } finally {
+            HeldEffects.replaceSource(outer);
+        }
+
+        register.update(0L, sum -> sum + 10);
+        handler.run();
+
+        assertThat(register.value()).contains(11L);
+    }
+
+    @Test
+    void an_update_that_fails_leaves_the_register_unchanged() {
+        RegisterHandle<String> register = values.registers().get("text", Element.strings());
+        register.set("a");
+
+        assertThatThrownBy(() -> register.update("", text -> text.repeat(70_000))).isInstanceOf(TooLarge.class);
+
+        assertThat(register.value()).contains("a");
+    }
+
+    @Test
+    void an_update_of_a_multi_value_register_includes_a_value_that_arrives_meanwhile() {
+        MultiRegisterHandle<String> register = values.registers().multi("text", Element.strings());
+        Key key = new Key("text", Key.Type.MULTI_REGISTER);
+        register.set("a");
+
+        register.update(all -> {
+            store.join(key.shard(), MVRegister.in(Shard.EMPTY, key).written(2, new byte[] {'b'}));
+            return String.join("+", all);
+        });
+
+        assertThat(register.values()).containsExactly("a+b");
     }
 
     @Test

@@ -356,6 +356,31 @@ public abstract class Entity<E extends Entity<E>> {
     }
 
     /**
+     * Returns an effect that replies with the result of an asynchronous operation. The entity handles other requests in
+     * the meantime.
+     *
+     * <pre>{@code
+     * on(GetPrice.class, get -> replyWhenComplete(entity(Product.class, state().sku()).ask(new Product.Price())));
+     * }</pre>
+     *
+     * <p>If the stage fails with a {@link RequestRejected} whose outcome is known, the request is rejected with the same
+     * code and reason. Any other failure is logged, and does not restart the entity. The outcome is then unknown, as it is
+     * if the entity stops first: a plain ask fails with {@link EntityFailed}, and a request with an idempotency key fails
+     * with {@link RequestForgotten} instead of starting the work again.
+     *
+     * <p>This is a {@linkplain Waiting deferred reply} that a {@linkplain #pipe pipe} completes, so the limits of both
+     * apply. Give the stage a timeout.
+     *
+     * @param stage the operation, such as an HTTP call or an ask to another entity. Its callbacks run on other threads, so
+     *     they must not use the entity's state or fields
+     */
+    // Not final, because an existing subclass may already declare this method.
+    protected <R> Effect<R> replyWhenComplete(CompletionStage<? extends R> stage) {
+        runtime.deferReplyUntil(Objects.requireNonNull(stage, "the stage of replyWhenComplete must not be null"));
+        return new Effect.Later<>();
+    }
+
+    /**
      * Returns this entity's id.
      *
      * @throws IllegalStateException if called in the constructor, before the id has been assigned

@@ -60,7 +60,7 @@ public abstract class EventSourcedEntity<E extends EventSourcedEntity<E, S, V>, 
     /**
      * Prepares a write that appends events atomically and in order. The handler must finish it with
      * {@link Persisted#thenReply} or {@link Persisted#thenDone} and return that effect. Only the returned effect is
-     * written, so pass all events to one call.
+     * written, so pass all events to one call, or a list of them to {@link #persistAll}.
      *
      * <p>{@link #state} reflects the events once the write has committed. If the write fails, the caller gets
      * {@link WriteFailed} and the entity restarts from its stored state.
@@ -70,9 +70,24 @@ public abstract class EventSourcedEntity<E extends EventSourcedEntity<E, S, V>, 
     @SafeVarargs
     @SuppressWarnings("varargs") // The array is only read.
     protected final Persisted<S> persist(V... events) {
+        return prepareWrite(Arrays.asList(events));
+    }
+
+    /**
+     * Like {@link #persist}, for a list of events.
+     *
+     * @param events the events to append, in order; the list is copied, and may be empty
+     */
+    // Not final, because an existing subclass may already declare this method. Not an overload of persist, because an
+    // existing call with a generic argument could resolve to it.
+    protected Persisted<S> persistAll(List<? extends V> events) {
+        return prepareWrite(events);
+    }
+
+    private Persisted<S> prepareWrite(List<? extends V> events) {
         runtime().markWriteStarted();
-        List<Object> eventList = List.copyOf(Arrays.asList(events));
-        return new Persisted<>(this, eventList);
+        // A write is identified by its list, and List.copyOf would return an immutable argument itself.
+        return new Persisted<>(this, List.of(events.toArray()));
     }
 
     /**

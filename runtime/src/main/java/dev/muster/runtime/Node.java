@@ -412,6 +412,11 @@ public final class Node implements ReplicatedData, AutoCloseable {
         return services.membership();
     }
 
+    /** Returns this node's id, which is its address and a number that differs after each restart. */
+    public NodeId id() {
+        return self().node();
+    }
+
     /** Returns a snapshot of this node's own membership record, with its address, status and roles. */
     public Member self() {
         return services.membership().self();

@@ -280,6 +280,41 @@ class RunWorkflowTest {
         assertRejected("plan-mismatch", () -> bid.await(Bid.run(PAID)));
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_run_that_gets_stuck_times_out_with_the_step_and_the_reason(boolean hasKey) {
+        CompletionStage<Plan> outcome = run("stuck", hasKey, ofMinutes(5));
+
+        assertThatThrownBy(() -> await(outcome)).isInstanceOfSatisfying(AskTimeout.class, timeout -> {
+            assertThat(timeout.progress()).startsWith("the workflow is stuck at step [act]: ").contains("broken");
+            assertThat(timeout.outcome()).isEqualTo(RequestOutcome.UNKNOWN);
+            assertThat(timeout.timeout()).isGreaterThan(ofMinutes(5).minusMillis(100));
+            assertThat(timeout.safeMessage()).doesNotContain("broken");
+        });
+    }
+
+    @Test
+    void a_wait_for_a_workflow_that_is_already_stuck_times_out_with_the_reason() {
+        bid.await(Bid.start(Plan.of("stuck")));
+        app.advance(ofMinutes(1));
+
+        assertThatThrownBy(() -> bid.await(Bid.end()))
+                .isInstanceOf(AskTimeout.class)
+                .hasMessageContaining("the workflow is stuck at step [act]");
+    }
+
+    @Test
+    void the_entity_kit_reports_a_stuck_workflow_in_the_same_way() {
+        EntityKit<Bid> kit = EntityKit.of(() -> new Bid(charges), "17");
+        Outcome<Plan> outcome = kit.ask(Bid.run(Plan.of("stuck")));
+
+        kit.advance(ofMinutes(1));
+
+        assertThatThrownBy(outcome::reply)
+                .isInstanceOf(AskTimeout.class)
+                .hasMessageContaining("the workflow is stuck at step [act]");
+    }
+
     @Test
     void the_caller_of_a_stuck_workflow_gets_the_outcome_of_its_repair() {
         CompletionStage<Plan> outcome = run("stuck", false, ofMinutes(5));

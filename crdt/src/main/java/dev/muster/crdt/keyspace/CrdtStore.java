@@ -258,6 +258,28 @@ public final class CrdtStore implements Keyspace {
     }
 
     /**
+     * Like {@link #update}, for a write that depends on the key's value. The planner is the application's code, so it runs
+     * without the lock, and again if the key has changed before its write.
+     */
+    public void readAndUpdate(Key key, Function<Shard, Function<Shard, Delta>> planner) {
+        HeldWrites held = holdingWrites();
+        if (held != null) {
+            held.preview(key.shard(), planner.apply(held.shard(key.shard())));
+            held.hold(() -> readAndUpdate(key, planner));
+            return;
+        }
+        boolean[] isUnchanged = {false};
+        while (!isUnchanged[0]) {
+            Shard read = shard(key.shard());
+            Function<Shard, Delta> mutator = planner.apply(read);
+            update(key.shard(), shard -> {
+                isUnchanged[0] = shard.key(key).dots().equals(read.key(key).dots());
+                return isUnchanged[0] ? mutator.apply(shard) : Delta.EMPTY;
+            });
+        }
+    }
+
+    /**
      * Lets a removal also remove the stamps of its keys. It could otherwise restore the state that a stamp describes.
      */
     private Delta withoutExpiryStamps(Shard shard, Delta delta) {

@@ -204,6 +204,18 @@ public final class BehaviorRuntime<E extends Entity<E>> implements EntityRuntime
         behavior.sideEffects().deferReplyTo((DeferredReplyQueue) replies);
     }
 
+    /** The pipe has a key of its own, so that it ends with the instance, as the deferred reply does. */
+    @Override
+    public void deferReplyUntil(CompletionStage<?> stage) {
+        DeferredReplyQueue caller = new DeferredReplyQueue();
+        deferReplyTo(caller);
+        pipe(
+                "muster-reply-" + behavior.handlerCount(),
+                stage,
+                value -> new PipedReply(caller, value, null),
+                failure -> new PipedReply(caller, null, failure));
+    }
+
     @Override
     public <T> void pipe(
             @Nullable String key,

@@ -27,6 +27,8 @@ public final class DeferredReplyQueue implements WaitingReplies {
     /** Null until there is one. */
     private @Nullable Deque<Caller> keyedCallers;
 
+    private @Nullable Runnable deadlineCheck;
+
     /** A caller that is waiting for a deferred reply. */
     public interface Caller {
         void reply(@Nullable Object value);
@@ -36,7 +38,7 @@ public final class DeferredReplyQueue implements WaitingReplies {
         /** Fails the request as overloaded, because it was evicted from a full queue. */
         void failOverloaded();
 
-        /** Ends the wait with a failure that is not stored, so that a retry runs the handler again. */
+        /** Ends the wait with a failure that is not stored. A request that has a start mark gets that instead. */
         void abandon(EncodedReply failure);
 
         /** Returns the ask that waits, or null if the sender has no timeout. */
@@ -88,6 +90,18 @@ public final class DeferredReplyQueue implements WaitingReplies {
         return nextMillis == Long.MAX_VALUE ? null : Duration.ofMillis(nextMillis);
     }
 
+    /** Sets the host's action that calls {@link #rejectCallersAtDeadline} now, and again when that is due. */
+    public void setDeadlineCheck(Runnable check) {
+        deadlineCheck = check;
+    }
+
+    /** Is called when the queue has got a rejection for callers that may already be waiting. */
+    public void checkDeadlines() {
+        if (deadlineCheck != null) {
+            deadlineCheck.run();
+        }
+    }
+
     /**
      * Adds a caller. A full queue first drops the callers that have stopped waiting. If there are none, the oldest
      * caller is evicted and fails as overloaded.
@@ -136,6 +150,11 @@ public final class DeferredReplyQueue implements WaitingReplies {
 
     public void rejectAll(BehaviorOutput.Reject rejection) {
         completeAll(caller -> caller.reject(rejection));
+    }
+
+    /** Fails all waiting callers without storing the failure, and empties the queue. */
+    void abandonAll(EncodedReply failure) {
+        completeAll(caller -> caller.abandon(failure));
     }
 
     @Override

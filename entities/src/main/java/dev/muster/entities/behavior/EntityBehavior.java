@@ -650,8 +650,14 @@ public final class EntityBehavior {
     /** Runs the handler for the request that the user's function returns. */
     public List<BehaviorOutput> receiveFrom(String origin, Supplier<Object> request) {
         sideEffects.clearCurrentRequest();
-        return commitIfEmpty(runUserCode(() -> interpret(runHandler(
-                Objects.requireNonNull(request.get(), () -> origin + " must produce a request, produced null")))));
+        return commitIfEmpty(runUserCode(() -> {
+            Object produced =
+                    Objects.requireNonNull(request.get(), () -> origin + " must produce a request, produced null");
+            return interpret(
+                    produced instanceof PipedReply reply
+                            ? runHandler(reply, () -> reply.send(storedTypeName + " [" + id + "]"))
+                            : runHandler(produced));
+        }));
     }
 
     /** Completes {@code persist().thenRun(...)} at once if there is nothing to store. */

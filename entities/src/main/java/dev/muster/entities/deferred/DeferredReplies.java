@@ -50,7 +50,9 @@ public final class DeferredReplies implements EntityFeature {
             } else {
                 parked.add(deferral, delivery, request.requestType());
             }
-            rejectCallersAtDeadline(deferral.replies());
+            DeferredReplyQueue queue = deferral.replies();
+            queue.setDeadlineCheck(() -> rejectCallersAtDeadline(queue));
+            queue.checkDeadlines();
         }
     }
 

@@ -264,7 +264,11 @@ final class ParkedRequests {
 
         @Override
         public void abandon(EncodedReply failure) {
-            send(failure);
+            if (isMarked && !copies.isEmpty()) { // Every later copy gets the mark too.
+                sendStartMark();
+            } else {
+                send(failure);
+            }
         }
 
         @Override

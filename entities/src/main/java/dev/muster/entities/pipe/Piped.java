@@ -9,6 +9,10 @@ import dev.muster.entities.foundation.request.RequestDelivery;
 import dev.muster.entities.lifecycle.Input;
 import dev.muster.sharding.UnserializableMessage;
 import java.util.List;
+import java.util.Objects;
+import org.slf4j.Logger;
+import dev.muster.entities.behavior.PipedReply;
+import dev.muster.membership.log.OneLineLogger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +24,8 @@ import org.jspecify.annotations.Nullable;
  */
 public record Piped(NodePipeSink sink, Supplier<Object> request, String trace, EntityInstance countedBy)
         implements FeatureInput {
+    private static final Logger LOG = OneLineLogger.of(EntityInstance.class);
+
     @Override
     public Input kind() {
         return Input.OwnWork.PIPE_RESULT;
@@ -62,6 +68,12 @@ public record Piped(NodePipeSink sink, Supplier<Object> request, String trace, E
             }
             ResultTurn turn = new ResultTurn(instance, this);
             turn.perform(turn.runHandler(Piped.class, trace, sink.origin().context(), turn::receive));
+            if (turn.produced instanceof PipedReply reply && reply.isOutcomeUnknown()) {
+                mailbox.logFailure(
+                        LOG,
+                        "has no reply, because the stage of replyWhenComplete failed",
+                        Objects.requireNonNull(reply.failure()));
+            }
         }
     }
 

@@ -72,6 +72,9 @@ public interface EntityRuntime<E extends Entity<E>> {
 
     void deferReplyTo(WaitingReplies replies);
 
+    /** Defers the reply to the current request, and starts a pipe that replies with the stage's outcome. */
+    void deferReplyUntil(CompletionStage<?> stage);
+
     <T> void pipe(
             @Nullable String key,
             CompletionStage<T> stage,

@@ -37,6 +37,7 @@ final class TestAsk implements ExpiringAsk {
     private boolean isFinished;
     private boolean isResendQueued;
     private boolean wasParked;
+    private String timeoutCause = "the entity deferred its reply";
 
     TestAsk(
             KitHost<?> host,
@@ -86,7 +87,7 @@ final class TestAsk implements ExpiringAsk {
     void failWithTimeout() {
         String request = WireNames.displayName(delivery.request().getClass());
         complete(
-                null, KitMessage.createAskTimeout(delivery.label(), request, timeout, "the entity deferred its reply"));
+                null, KitMessage.createAskTimeout(delivery.label(), request, timeout, timeoutCause));
     }
 
     private void complete(@Nullable Object reply, @Nullable EntityException error) {
@@ -116,6 +117,8 @@ final class TestAsk implements ExpiringAsk {
         if (answer.status() == ReplyStatus.SUCCESS) {
             completeWithDecoded(() -> protocol.decodeReply(delivery.request().getClass(), answer.value())
                     .valueEvenIfPartial());
+        } else if (FailureCodec.isTimeoutCause(answer)) {
+            timeoutCause = answer.text();
         } else if (answer.status() == ReplyStatus.NOT_YET) {
             wasParked |= FailureCodec.decode(answer).outcome() == RequestOutcome.UNKNOWN;
             resend();

@@ -77,11 +77,14 @@ final class TransitionWriter<P> {
         SagaProgress previous = before.progress();
         SagaProgress next = after.progress();
         if (next.isStuck() && !previous.isStuck()) {
-            context.runAfterCommit(() ->
-                    LOG.warn("Workflow {} is stuck at step [{}]: [{}]", context.name(), next.step(), next.trouble()));
+            context.runAfterCommit(() -> {
+                LOG.warn("Workflow {} is stuck at step [{}]: [{}]", context.name(), next.step(), next.trouble());
+                context.onStuck();
+            });
         }
         if (context.isStepMissing(next)) {
             context.runAfterCommit(() -> context.registerMissingStep(after));
+            context.runAfterCommit(context::onStuck);
         } else if (next.isStuck()) {
             context.registerAsStuck(context.statusOf(after), transition.longestBackoffMillis());
         } else if (previous.isStuck() || context.isStepMissing(previous)) {

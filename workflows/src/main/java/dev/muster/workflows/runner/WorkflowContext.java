@@ -19,6 +19,8 @@ import dev.muster.workflows.limit.RateLimits;
 import dev.muster.workflows.saga.SagaProgress;
 import dev.muster.workflows.saga.WorkflowState;
 import java.time.Duration;
+import java.util.List;
+import dev.muster.entities.foundation.request.FailureCodec;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -34,9 +36,9 @@ final class WorkflowContext<P> {
     private final StepInvoker invoker;
     private final WorkflowSignals signals;
     private final ServiceCalls calls = new ServiceCalls(this);
-    private final DeferredReplyQueue endWaiters = new DeferredReplyQueue(this::rejectionIfUnknown);
-    private final DeferredReplyQueue resultWaiters = new DeferredReplyQueue(this::rejectionIfUnknown);
-    private final DeferredReplyQueue runWaiters = new DeferredReplyQueue();
+    private final DeferredReplyQueue endWaiters = new DeferredReplyQueue(this::explainWait);
+    private final DeferredReplyQueue resultWaiters = new DeferredReplyQueue(this::explainWait);
+    private final DeferredReplyQueue runWaiters = new DeferredReplyQueue(this::explainIfStuck);
 
     /** The origin that has arrived from a parent, which the next write stores. */
     private @Nullable WorkflowOrigin receivedOrigin;
@@ -99,8 +101,20 @@ final class WorkflowContext<P> {
         return runWaiters;
     }
 
-    private @Nullable EncodedReply rejectionIfUnknown() {
-        return storedState().plan() == null ? WorkflowRejections.unknown(name) : null;
+    private @Nullable EncodedReply explainWait() {
+        return storedState().plan() == null ? WorkflowRejections.unknown(name) : explainIfStuck();
+    }
+
+    private @Nullable EncodedReply explainIfStuck() {
+        WorkflowStatus status = status();
+        return status.phase() == WorkflowStatus.Phase.STUCK
+                ? FailureCodec.timeoutCause("the workflow is stuck at step [" + status.step() + "]: " + status.detail())
+                : null;
+    }
+
+    /** Lets the callers that were waiting before the workflow got stuck learn of that before they time out. */
+    void onStuck() {
+        List.of(endWaiters, resultWaiters, runWaiters).forEach(DeferredReplyQueue::checkDeadlines);
     }
 
     void onInput(RequestContext ofInput) {

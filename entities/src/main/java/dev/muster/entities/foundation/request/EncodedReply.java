@@ -27,7 +27,8 @@ public record EncodedReply(ReplyStatus status, String text, Cbor value, Extensio
     static final int CHALLENGE = 4;
     static final int REFUSAL = 5;
     static final int OVERTAKEN = 6;
-    static final int LAST_TAG = OVERTAKEN;
+    static final int EXPLAINS_TIMEOUT = 7;
+    static final int LAST_TAG = EXPLAINS_TIMEOUT;
 
     public EncodedReply {
         text = Unicode.truncate(text, MAX_TEXT_LENGTH);

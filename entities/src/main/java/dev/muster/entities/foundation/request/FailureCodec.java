@@ -197,6 +197,19 @@ public final class FailureCodec {
         return new EncodedReply(ReplyStatus.NOT_YET, parked.label() + " " + cause.text, Cbor.EMPTY, MAY_HAVE_RUN);
     }
 
+    /** Encodes why a parked request is about to time out. The caller waits for its timeout, and adds this to the message. */
+    public static EncodedReply timeoutCause(String clause) {
+        return new EncodedReply(
+                ReplyStatus.NOT_YET,
+                clause,
+                Cbor.EMPTY,
+                MAY_HAVE_RUN.with(Extension.optional(EncodedReply.EXPLAINS_TIMEOUT, out -> {})));
+    }
+
+    public static boolean isTimeoutCause(EncodedReply reply) {
+        return reply.extensions().find(EncodedReply.EXPLAINS_TIMEOUT) != null;
+    }
+
     /** Decodes a reply that is not a success. */
     public static RequestFailure decode(EncodedReply reply) {
         return decode(reply.status(), reply.text(), reply.value(), reply.extensions());

@@ -109,6 +109,11 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
             this(text, count, new AtomicReference<>(Sequel.UNDECIDED));
         }
 
+        /** Returns whether this is a {@link FailureCodec#timeoutCause}, after which the request is not sent again. */
+        boolean isTimeoutCause() {
+            return count == 0;
+        }
+
         /** Chooses what follows, unless that is already decided. Returns whether {@code wanted} follows. */
         boolean decide(Sequel wanted) {
             return sequel.compareAndSet(Sequel.UNDECIDED, wanted) || sequel.get() == wanted;
@@ -506,6 +511,9 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
         }
         WAIT.compareAndSet(this, Sequel.UNDECIDED, Sequel.EXPIRED);
         Rejection last = rejection;
+        if (last != null && last.isTimeoutCause()) {
+            return fail(RequestFailure.withCause(target.timeoutException(this), last.text()));
+        }
         return fail(
                 last != null && last.decide(Sequel.EXPIRED)
                         ? retriesExhaustedException(last)
@@ -515,7 +523,11 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
     /** Completes the ask with an encoded reply, which may come from this node or another. */
     @Override
     public void replyEncoded(EncodedReply answer) {
-        if (answer.status() != ReplyStatus.SUCCESS) {
+        if (answer.status() == ReplyStatus.NOT_YET && FailureCodec.isTimeoutCause(answer)) {
+            wasParked = true;
+            rejection = new Rejection(answer.text(), 0);
+            return;
+        } else if (answer.status() != ReplyStatus.SUCCESS) {
             isPositionReserved = FailureCodec.isPositionReserved(answer);
             onAttemptFailed(answer.status(), FailureCodec.decode(answer));
             return;

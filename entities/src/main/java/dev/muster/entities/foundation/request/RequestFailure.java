@@ -66,6 +66,15 @@ public record RequestFailure(
 
     /** Returns a copy of a timeout with another duration and outcome. */
     static AskTimeout withWait(AskTimeout last, Duration waited, RequestOutcome outcome) {
+        return copy(last, waited, last.progress(), outcome);
+    }
+
+    /** Returns a copy of a timeout with the cause that the entity has reported. */
+    static EntityException withCause(EntityException failure, String cause) {
+        return failure instanceof AskTimeout last ? copy(last, last.timeout(), cause, last.outcome()) : failure;
+    }
+
+    private static AskTimeout copy(AskTimeout last, Duration waited, String progress, RequestOutcome outcome) {
         return new AskTimeout(
                 new AskTimeout.Circumstances(
                         last.entity(),
@@ -73,7 +82,7 @@ public record RequestFailure(
                         waited,
                         last.shard(),
                         last.owner().orElse(null),
-                        last.progress()),
+                        progress),
                 outcome);
     }
 }

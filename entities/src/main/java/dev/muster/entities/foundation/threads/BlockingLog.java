@@ -60,6 +60,15 @@ final class BlockingLog {
                             + " an executor of your own, as in thenApplyAsync(function, executor)",
                     seconds,
                     new ThreadStack(thread.thread));
+        } else if (entity.entityType().startsWith("muster-")) { // These run blocking code on other threads.
+            LOG.warn(
+                    "The node is overloaded: Muster's own entity {} has needed more than {} s {}. Give the node more"
+                            + " CPU or less load, and check for long garbage collections. If the stack shows the"
+                            + " application's code, that code must not block",
+                    entity.label(),
+                    seconds,
+                    describeActivity(entity),
+                    new ThreadStack(thread.thread));
         } else {
             LOG.warn(
                     "{} has blocked its thread for more than {} s {}. Move blocking work to pipeBlocking, or to"
