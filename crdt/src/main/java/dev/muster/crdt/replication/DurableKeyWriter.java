@@ -15,6 +15,9 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Arrays;
+import dev.muster.crdt.causal.Dot;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -37,12 +40,16 @@ import org.jspecify.annotations.Nullable;
  * resets discarded, before those writes are merged. A new writer's summaries therefore match nothing until then,
  * which keeps the members from being in sync; see {@link #isRestoring}.
  *
+ * <p>A member hands over only its own writes, so it must keep track of them until the log has them. The other members with
+ * durable keys therefore ask the writer once a second how far it has got, as long as they have such writes.
+ *
  * <p>Not thread safe; only the replicator uses it.
  */
 final class DurableKeyWriter {
     /** How long changes are batched when no flush is waiting for them. */
     private static final long WRITE_BEHIND_NANOS = Duration.ofMillis(100).toNanos();
 
+    private static final long STORED_QUERY_NANOS = Duration.ofSeconds(1).toNanos();
     private static final int MAX_BACKOFF_DOUBLINGS = 4;
 
     private final NodeId self;
@@ -70,6 +77,11 @@ final class DurableKeyWriter {
     private long lastChallengeId = ContextQueries.MIN_QUERY_ID;
 
     private Map<Integer, CausalContext> contextsAtClose = Map.of();
+
+    /** For each shard, the sequence number up to which another log writer has covered this node's writes. */
+    private final long[] lastStoredSequences = new long[Key.SHARDS];
+
+    private OptionalLong lastStoredQueryNanos = OptionalLong.empty();
 
     private record PendingPersist(long requestId, Map<Integer, CausalContext> dots) {}
 
@@ -178,6 +190,7 @@ final class DurableKeyWriter {
     /** Merges the log into the keyspace once that is safe, and returns the restored dots by shard. */
     SortedMap<Integer, CausalContext> tick(long nowNanos, List<AddressedMessage> outgoing) {
         flushes.expireOverdue(nowNanos);
+        sendStoredQuery(nowNanos, outgoing);
         if (state instanceof Merging merging) {
             sendMembershipChallenges(nowNanos, merging, outgoing);
             if (merging.respondents.containsAll(neighbors.keySet())
@@ -192,6 +205,35 @@ final class DurableKeyWriter {
             }
         }
         return Collections.emptySortedMap();
+    }
+
+    private void sendStoredQuery(long nowNanos, List<AddressedMessage> outgoing) {
+        if ((lastStoredQueryNanos.isEmpty() || nowNanos - lastStoredQueryNanos.getAsLong() >= STORED_QUERY_NANOS)
+                && awaitsRemoteWriter()) {
+            lastStoredQueryNanos = OptionalLong.of(nowNanos);
+            outgoing.add(new AddressedMessage(durableMembers.first(), new ReplicationMessage.StoredQuery()));
+        }
+    }
+
+    private boolean awaitsRemoteWriter() {
+        return durableMembers.contains(self)
+                && !isLogWriter()
+                && IntStream.range(0, Key.SHARDS)
+                        .anyMatch(shard -> keyspace.shard(shard).context().last(self.uid()) > lastStoredSequences[shard]);
+    }
+
+    void onStoredQuery(NodeId from, List<AddressedMessage> outgoing) {
+        if (state instanceof Writing writing && writing.planner.coversPrefixes(prefixes)) {
+            List<Long> lastSequences = IntStream.range(0, Key.SHARDS)
+                    .mapToObj(shard -> writing.planner.coveredContext(shard).by(from.uid()).head(1))
+                    .map(run -> run.contains(new Dot(from.uid(), 1)) ? run.last(from.uid()) : 0)
+                    .toList();
+            outgoing.add(new AddressedMessage(from, new ReplicationMessage.StoredReply(lastSequences)));
+        }
+    }
+
+    void onStoredReply(ReplicationMessage.StoredReply reply) {
+        Arrays.setAll(lastStoredSequences, shard -> Math.max(lastStoredSequences[shard], reply.lastSequences().get(shard)));
     }
 
     private void sendMembershipChallenges(long nowNanos, Merging merging, List<AddressedMessage> outgoing) {
@@ -406,24 +448,29 @@ final class DurableKeyWriter {
         return !(state instanceof Writing) || contextsAtClose.isEmpty() || isStored(contextsAtClose);
     }
 
-    /** Returns the dots without those that this node, as the log writer, has yet to store. */
+    /** Returns the dots without those that the log may lack. Only the log writer can judge the dots of other replicas. */
     CausalContext withoutUnstored(int shard, CausalContext dots) {
-        if (!isLogWriter()) {
+        if (!durableMembers.contains(self)) {
             return dots;
+        } else if (!isLogWriter()) {
+            long last = dots.last(self.uid());
+            return last <= lastStoredSequences[shard]
+                    ? dots
+                    : dots.subtract(CausalContext.of(self.uid(), lastStoredSequences[shard] + 1, last));
         }
         return state instanceof Writing writing
                 ? dots.intersect(writing.planner.coveredContext(shard))
                 : CausalContext.EMPTY;
     }
 
-    /** Returns whether this node is the log writer, and has not stored these writes to a durable key. */
+    /** Returns whether the log may lack these writes to a durable key. */
     boolean hasYetToStore(Key key, CausalContext dots) {
         return isDurable(key) && !dots.leq(withoutUnstored(key.shard(), dots));
     }
 
     /** Returns whether this node has nothing to do with the log until the data or the membership changes. */
     boolean isIdle() {
-        return !isLogWriter()
+        return (!isLogWriter() && !awaitsRemoteWriter())
                 || (state instanceof Writing writing
                         && writing.pendingCommit == null
                         && persistRequests.isEmpty()

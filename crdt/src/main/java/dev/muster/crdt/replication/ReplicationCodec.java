@@ -47,6 +47,8 @@ final class ReplicationCodec {
     private static final int DIGEST_QUERY = 14;
     private static final int DIGEST_REPLY = 15;
     private static final int CANCEL_FETCH = 16;
+    private static final int STORED_QUERY = 17;
+    private static final int STORED_REPLY = 18;
 
     private ReplicationCodec() {}
 
@@ -138,6 +140,11 @@ final class ReplicationCodec {
             persistRequest.lastSequences().forEach(writer::writeVarint);
         } else if (message instanceof ReplicationMessage.PersistAck persistAck) {
             writer.writeVarint(PERSIST_ACK).writeVarint(persistAck.requestId());
+        } else if (message instanceof ReplicationMessage.StoredQuery) {
+            writer.writeVarint(STORED_QUERY);
+        } else if (message instanceof ReplicationMessage.StoredReply stored) {
+            writer.writeVarint(STORED_REPLY);
+            stored.lastSequences().forEach(writer::writeVarint);
         } else {
             throw new AssertionError("Unhandled message " + message);
         }
@@ -181,6 +188,8 @@ final class ReplicationCodec {
             case PERSIST_REQUEST ->
                 new ReplicationMessage.PersistRequest(reader.readVarint(), readList(reader::readVarint, Key.SHARDS));
             case PERSIST_ACK -> new ReplicationMessage.PersistAck(reader.readVarint());
+            case STORED_QUERY -> new ReplicationMessage.StoredQuery();
+            case STORED_REPLY -> new ReplicationMessage.StoredReply(readList(reader::readVarint, Key.SHARDS));
             default -> throw new MalformedFrameException("Unknown message kind " + kind);
         };
     }

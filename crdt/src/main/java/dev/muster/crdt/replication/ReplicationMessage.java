@@ -178,16 +178,35 @@ public sealed interface ReplicationMessage {
      */
     record PersistRequest(long requestId, List<Long> lastSequences) implements ReplicationMessage {
         public PersistRequest {
-            lastSequences = List.copyOf(lastSequences);
-            if (lastSequences.size() != Key.SHARDS || lastSequences.stream().anyMatch(last -> last < 0)) {
-                throw new IllegalArgumentException(
-                        "lastSequences must have " + Key.SHARDS + " non-negative entries, was " + lastSequences);
-            }
+            lastSequences = requireOnePerShard(lastSequences);
         }
     }
 
     /** The reply to {@link PersistRequest}, which confirms that the writes are stored. */
     record PersistAck(long requestId) implements ReplicationMessage {}
+
+    /** Asks the log writer which of the sender's writes no longer wait for the store. It causes no commit. */
+    record StoredQuery() implements ReplicationMessage {}
+
+    /**
+     * The reply to {@link StoredQuery}.
+     *
+     * @param lastSequences for each shard, the sequence number up to which the receiver's writes are in the log or have no
+     *     effect on durable keys
+     */
+    record StoredReply(List<Long> lastSequences) implements ReplicationMessage {
+        public StoredReply {
+            lastSequences = requireOnePerShard(lastSequences);
+        }
+    }
+
+    private static List<Long> requireOnePerShard(List<Long> lastSequences) {
+        if (lastSequences.size() != Key.SHARDS || lastSequences.stream().anyMatch(last -> last < 0)) {
+            throw new IllegalArgumentException(
+                    "lastSequences must have " + Key.SHARDS + " non-negative entries, was " + lastSequences);
+        }
+        return List.copyOf(lastSequences);
+    }
 
     private static void requireValidShard(int shard) {
         if (shard < 0 || shard >= Key.SHARDS) {

@@ -499,6 +499,11 @@ public final class Replicator {
         } else if (message instanceof ReplicationMessage.PersistAck persistAck) {
             durableWriter.pendingFlushes().onPersisted(persistAck.requestId());
             durableWriter.exchangePersistMessages(nowNanos, outgoing);
+        } else if (message instanceof ReplicationMessage.StoredQuery) {
+            durableWriter.onStoredQuery(from, outgoing);
+        } else if (message instanceof ReplicationMessage.StoredReply stored) {
+            durableWriter.onStoredReply(stored);
+            garbageCollector.onDataChanged();
         } else {
             onRepairMessage(nowNanos, neighbor, message, outgoing);
         }

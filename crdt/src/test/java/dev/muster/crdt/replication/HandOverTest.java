@@ -31,6 +31,9 @@ import dev.muster.membership.wire.FrameWriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
+import java.util.Collections;
+import dev.muster.build.Seeds;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
@@ -40,6 +43,7 @@ import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests the cases that {@link HandOverSchedule} does not reach. */
@@ -172,6 +176,105 @@ class HandOverTest {
         deliver(handOver);
 
         assertThat(next.store.counterSlot(DurableSchedule.COUNTER).value()).isZero();
+    }
+
+    /** Node 0 writes the log. Its later addition must not be combined with a part of the deleted value. */
+    @ParameterizedTest
+    @CsvSource({"0, true", "0, false", "1, true", "1, false", "2, true", "2, false"})
+    void a_full_stop_during_a_store_outage_keeps_the_writes_of_every_member(int deleter, boolean stopsWriterFirst) {
+        startDurableCluster(1);
+        cluster.node(0).store.counterSlot(DurableSchedule.COUNTER).add(60);
+        cluster.node(1).store.counterSlot(DurableSchedule.COUNTER).add(40);
+        add(cluster.node(0), SET, 1);
+        cluster.runFor(10 * SECOND);
+        cluster.log.failures = 1;
+        cluster.node(deleter).store.delete(DurableSchedule.COUNTER);
+        remove(cluster.node(deleter), 1);
+        add(cluster.node(deleter), SET, 2);
+        cluster.runFor(30 * SECOND);
+        cluster.node(0).store.counterSlot(DurableSchedule.COUNTER).add(3);
+        cluster.runFor(30 * SECOND);
+        List<HandOver> handOvers = (stopsWriterFirst ? Stream.of(0, 1, 2) : Stream.of(2, 1, 0))
+                .map(number -> stop(number).durablePart(DurableKeyPrefixes.NONE))
+                .toList();
+
+        cluster.log.failures = 0;
+        SimulatedCluster.Node next = cluster.start(3);
+        handOvers.forEach(this::deliver);
+
+        assertThat(next.store.counterSlot(DurableSchedule.COUNTER).value()).isEqualTo(3);
+        assertThat(set(next, SET).size()).isEqualTo(1);
+        assertThat(set(next, SET).contains(DurableSchedule.element(2))).isTrue();
+    }
+
+    @Test
+    void a_later_cluster_has_the_values_that_the_members_agreed_on_during_a_store_outage() {
+        for (int seed = 0; seed < Seeds.share(25); seed++) {
+            Random random = new Random(seed);
+            startDurableCluster(seed);
+            writeAtRandom(random);
+            cluster.log.failures = 1;
+            writeAtRandom(random);
+            cluster.runFor(5 * SECOND);
+            List<Object> agreed = durableValuesOn(cluster.node(0));
+            List<Integer> order = new ArrayList<>(List.of(0, 1, 2));
+            Collections.shuffle(order, random);
+            List<HandOver> handOvers = new ArrayList<>();
+            order.forEach(number -> handOvers.add(stop(number).durablePart(DurableKeyPrefixes.NONE)));
+            Collections.shuffle(handOvers, random);
+
+            cluster.log.failures = 0;
+            SimulatedCluster.Node next = cluster.start(3);
+            handOvers.forEach(this::deliver);
+
+            assertThat(durableValuesOn(next)).as("seed %d", seed).isEqualTo(agreed);
+        }
+    }
+
+    /** Starts three nodes that delay takeovers as real ones do. */
+    private void startDurableCluster(int seed) {
+        cluster = DurableSchedule.cluster(seed, 0);
+        cluster.limits = ReplicationLimits.of(CrdtSettings.lan());
+        IntStream.range(0, 3).forEach(cluster::start);
+    }
+
+    private void writeAtRandom(Random random) {
+        for (int count = random.nextInt(12); count >= 0; count--) {
+            SimulatedCluster.Node node = cluster.node(random.nextInt(3));
+            switch (random.nextInt(8)) {
+                case 0 -> node.store.delete(DurableSchedule.COUNTER);
+                case 1 -> node.store.resetCounter(node.store.counterSlot(DurableSchedule.COUNTER));
+                case 2, 3 -> add(node, SET, random.nextInt(3));
+                case 4 -> remove(node, random.nextInt(3));
+                default -> node.store.counterSlot(DurableSchedule.COUNTER).add(1 + random.nextInt(1000));
+            }
+            cluster.runFor(random.nextInt(3) * random.nextInt(3) * SECOND);
+        }
+    }
+
+    private static List<Object> durableValuesOn(SimulatedCluster.Node node) {
+        return List.of(
+                node.store.counterSlot(DurableSchedule.COUNTER).value(),
+                IntStream.range(0, 3)
+                        .filter(number -> set(node, SET).contains(DurableSchedule.element(number)))
+                        .boxed()
+                        .toList());
+    }
+
+    @Test
+    void a_member_neither_asks_about_its_writes_nor_hands_them_over_once_the_log_has_them() {
+        cluster = DurableSchedule.cluster(1, 3);
+        add(cluster.node(1), SET, 1);
+        add(cluster.node(1), DurableSchedule.PASSING, 1);
+        cluster.runFor(10 * SECOND);
+
+        cluster.receiving = (at, message) -> {
+            assertThat(message).isNotInstanceOf(ReplicationMessage.StoredQuery.class);
+            return message;
+        };
+        cluster.runFor(10 * SECOND);
+
+        assertThat(cluster.node(1).store.collectHandOver()).isEmpty();
     }
 
     @Test

@@ -65,6 +65,8 @@ class ReplicationCodecTest {
                 new ReplicationMessage.CancelFetch(3),
                 new ReplicationMessage.PersistRequest(7, Collections.nCopies(Key.SHARDS, 300L)),
                 new ReplicationMessage.PersistAck(7),
+                new ReplicationMessage.StoredQuery(),
+                new ReplicationMessage.StoredReply(Collections.nCopies(Key.SHARDS, 300L)),
                 new ReplicationMessage.RightsRequest("stock", 5));
     }
 
