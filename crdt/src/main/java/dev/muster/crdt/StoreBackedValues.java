@@ -1,8 +1,6 @@
 package dev.muster.crdt;
 
 import dev.muster.crdt.causal.Delta;
-import java.util.function.UnaryOperator;
-import java.util.function.Function;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
 import dev.muster.crdt.element.DerivedElements;
@@ -18,6 +16,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Creates handles, backed by the local store, on either the top-level values or the values of one map. */
@@ -253,7 +253,8 @@ interface StoreBackedValues extends Values {
 
         @Override
         public void update(T initial, UnaryOperator<T> function) {
-            store.readAndUpdate(slot.key(), shard -> toWrite(function.apply(valueIn(shard).orElse(initial))));
+            store.readAndUpdate(
+                    slot.key(), shard -> toWrite(function.apply(valueIn(shard).orElse(initial))));
         }
 
         private Function<Shard, Delta> toWrite(T value) {

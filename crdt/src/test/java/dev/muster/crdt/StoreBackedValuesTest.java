@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.crdt.causal.HybridClock;
 import dev.muster.crdt.causal.Key;
+import dev.muster.crdt.causal.Shard;
 import dev.muster.crdt.keyspace.CoalescingNotifier;
 import dev.muster.crdt.keyspace.CrdtStore;
 import dev.muster.crdt.replication.Handles;
+import dev.muster.membership.threads.HeldEffects;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,8 +17,6 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import dev.muster.crdt.causal.Shard;
-import dev.muster.membership.threads.HeldEffects;
 import org.junit.jupiter.api.Test;
 
 class StoreBackedValuesTest {
@@ -140,7 +140,8 @@ class StoreBackedValuesTest {
         RegisterHandle<String> register = values.registers().get("text", Element.strings());
         register.set("a");
 
-        assertThatThrownBy(() -> register.update("", text -> text.repeat(70_000))).isInstanceOf(TooLarge.class);
+        assertThatThrownBy(() -> register.update("", text -> text.repeat(70_000)))
+                .isInstanceOf(TooLarge.class);
 
         assertThat(register.value()).contains("a");
     }

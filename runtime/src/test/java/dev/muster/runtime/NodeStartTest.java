@@ -100,7 +100,9 @@ class NodeStartTest {
     void a_single_node_is_live_and_ready_and_publishes_metrics() throws Exception {
         try (Node node = Node.named("demo").web(0).start()) {
             assertThat(node.self().status()).isEqualTo(dev.muster.membership.Member.Status.UP);
-            assertThat(node.membership().members()).extracting(member -> member.node()).containsExactly(node.id());
+            assertThat(node.membership().members())
+                    .extracting(member -> member.node())
+                    .containsExactly(node.id());
             assertThat(get(node, "/live").statusCode()).isEqualTo(200);
             await().atMost(PATIENCE)
                     .untilAsserted(() ->

@@ -21,7 +21,10 @@ class PersistAllTest {
 
         Text() {
             super("");
-            on(Type.class, type -> persistAll(type.words().stream().map(Typed::new).toList()).thenReply(all -> all));
+            on(
+                    Type.class,
+                    type -> persistAll(type.words().stream().map(Typed::new).toList())
+                            .thenReply(all -> all));
             on(TypeTwice.class, twice -> {
                 List<Typed> events = List.of(new Typed("a"));
                 persistAll(events).remind("lost", Duration.ofDays(1), new TypeTwice());

@@ -41,8 +41,13 @@ class ReplyWhenCompleteTest {
                 return replyWhenComplete(calls.get(calls.size() - 1));
             });
             on(Echo.class, echo -> replyWhenComplete(CompletableFuture.completedFuture(echo.text())));
-            on(Forward.class, forward -> replyWhenComplete(entity(Desk.class, "other").ask(new Echo(forward.text()))));
-            on(Delegate.class, delegate -> save("").thenSend(entity(Desk.class, "other"), new Call()).thenDone());
+            on(
+                    Forward.class,
+                    forward -> replyWhenComplete(entity(Desk.class, "other").ask(new Echo(forward.text()))));
+            on(
+                    Delegate.class,
+                    delegate -> save("").thenSend(entity(Desk.class, "other"), new Call())
+                            .thenDone());
             onReply(Call.class, (call, result) -> save(result).thenDone());
             on(Count.class, count -> reply(++requests));
             on(Crash.class, crash -> {
@@ -58,8 +63,9 @@ class ReplyWhenCompleteTest {
 
     private CompletionStage<String> call(@Nullable String key) {
         Duration timeout = Duration.ofMinutes(1);
-        CompletionStage<String> reply =
-                key == null ? desk.ask(new Desk.Call(), timeout) : desk.once(key).ask(new Desk.Call(), timeout);
+        CompletionStage<String> reply = key == null
+                ? desk.ask(new Desk.Call(), timeout)
+                : desk.once(key).ask(new Desk.Call(), timeout);
         app.advance(Duration.ofSeconds(10));
         return reply;
     }

@@ -286,7 +286,9 @@ class RunWorkflowTest {
         CompletionStage<Plan> outcome = run("stuck", hasKey, ofMinutes(5));
 
         assertThatThrownBy(() -> await(outcome)).isInstanceOfSatisfying(AskTimeout.class, timeout -> {
-            assertThat(timeout.progress()).startsWith("the workflow is stuck at step [act]: ").contains("broken");
+            assertThat(timeout.progress())
+                    .startsWith("the workflow is stuck at step [act]: ")
+                    .contains("broken");
             assertThat(timeout.outcome()).isEqualTo(RequestOutcome.UNKNOWN);
             assertThat(timeout.timeout()).isGreaterThan(ofMinutes(5).minusMillis(100));
             assertThat(timeout.safeMessage()).doesNotContain("broken");

@@ -1,6 +1,7 @@
 package dev.muster.crdt.replication;
 
 import dev.muster.crdt.causal.CausalContext;
+import dev.muster.crdt.causal.Dot;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.durable.DurableKeyPrefixes;
 import dev.muster.crdt.durable.LogCommit;
@@ -11,13 +12,12 @@ import dev.muster.crdt.keyspace.Keyspace;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.retry.Backoff;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Arrays;
-import dev.muster.crdt.causal.Dot;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -219,13 +219,15 @@ final class DurableKeyWriter {
         return durableMembers.contains(self)
                 && !isLogWriter()
                 && IntStream.range(0, Key.SHARDS)
-                        .anyMatch(shard -> keyspace.shard(shard).context().last(self.uid()) > lastStoredSequences[shard]);
+                        .anyMatch(
+                                shard -> keyspace.shard(shard).context().last(self.uid()) > lastStoredSequences[shard]);
     }
 
     void onStoredQuery(NodeId from, List<AddressedMessage> outgoing) {
         if (state instanceof Writing writing && writing.planner.coversPrefixes(prefixes)) {
             List<Long> lastSequences = IntStream.range(0, Key.SHARDS)
-                    .mapToObj(shard -> writing.planner.coveredContext(shard).by(from.uid()).head(1))
+                    .mapToObj(shard ->
+                            writing.planner.coveredContext(shard).by(from.uid()).head(1))
                     .map(run -> run.contains(new Dot(from.uid(), 1)) ? run.last(from.uid()) : 0)
                     .toList();
             outgoing.add(new AddressedMessage(from, new ReplicationMessage.StoredReply(lastSequences)));
@@ -233,7 +235,10 @@ final class DurableKeyWriter {
     }
 
     void onStoredReply(ReplicationMessage.StoredReply reply) {
-        Arrays.setAll(lastStoredSequences, shard -> Math.max(lastStoredSequences[shard], reply.lastSequences().get(shard)));
+        Arrays.setAll(
+                lastStoredSequences,
+                shard -> Math.max(
+                        lastStoredSequences[shard], reply.lastSequences().get(shard)));
     }
 
     private void sendMembershipChallenges(long nowNanos, Merging merging, List<AddressedMessage> outgoing) {

@@ -7,6 +7,7 @@ import static dev.muster.crdt.replication.DurableSchedule.set;
 import static dev.muster.crdt.replication.SimulatedCluster.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.build.Seeds;
 import dev.muster.crdt.AWSet;
 import dev.muster.crdt.BoundedCounter;
 import dev.muster.crdt.CrdtSettings;
@@ -30,11 +31,10 @@ import dev.muster.membership.wire.Extensions;
 import dev.muster.membership.wire.FrameWriter;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.List;
-import java.util.Random;
 import java.util.Collections;
-import dev.muster.build.Seeds;
+import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -248,7 +248,7 @@ class HandOverTest {
                 case 4 -> remove(node, random.nextInt(3));
                 default -> node.store.counterSlot(DurableSchedule.COUNTER).add(1 + random.nextInt(1000));
             }
-            cluster.runFor(random.nextInt(3) * random.nextInt(3) * SECOND);
+            cluster.runFor(SECOND * random.nextInt(3) * random.nextInt(3));
         }
     }
 

@@ -10,7 +10,10 @@ import dev.muster.sharding.RequestRejected;
 import org.jspecify.annotations.Nullable;
 
 /** The outcome of the stage of {@code replyWhenComplete}, which its pipe produces in place of a request. */
-public record PipedReply(DeferredReplyQueue caller, @Nullable Object value, @Nullable Throwable failure) {
+public record PipedReply(
+        DeferredReplyQueue caller,
+        @Nullable Object value,
+        @Nullable Throwable failure) {
     /** Returns whether the stage has failed without a definite rejection. */
     public boolean isOutcomeUnknown() {
         return failure != null

@@ -1,20 +1,20 @@
 package dev.muster.entities.pipe;
 
 import dev.muster.entities.behavior.BehaviorOutput;
+import dev.muster.entities.behavior.PipedReply;
 import dev.muster.entities.entity.EntityInstance;
 import dev.muster.entities.entity.EntityMailbox;
 import dev.muster.entities.entity.FeatureInput;
 import dev.muster.entities.entity.Turn;
 import dev.muster.entities.foundation.request.RequestDelivery;
 import dev.muster.entities.lifecycle.Input;
+import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.UnserializableMessage;
 import java.util.List;
 import java.util.Objects;
-import org.slf4j.Logger;
-import dev.muster.entities.behavior.PipedReply;
-import dev.muster.membership.log.OneLineLogger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * The mailbox message for a completed pipe: where it was started, the request that it produced, and its trace

@@ -86,8 +86,7 @@ final class TestAsk implements ExpiringAsk {
 
     void failWithTimeout() {
         String request = WireNames.displayName(delivery.request().getClass());
-        complete(
-                null, KitMessage.createAskTimeout(delivery.label(), request, timeout, timeoutCause));
+        complete(null, KitMessage.createAskTimeout(delivery.label(), request, timeout, timeoutCause));
     }
 
     private void complete(@Nullable Object reply, @Nullable EntityException error) {

@@ -8,6 +8,7 @@ import dev.muster.entities.behavior.OutboxTarget;
 import dev.muster.entities.delivery.DeliveryState;
 import dev.muster.entities.foundation.request.EncodedReply;
 import dev.muster.entities.foundation.request.EntityName;
+import dev.muster.entities.foundation.request.FailureCodec;
 import dev.muster.entityapi.codec.EncodedValue;
 import dev.muster.entityapi.protocol.TypeProtocol;
 import dev.muster.entityapi.spi.WorkflowHost;
@@ -20,7 +21,6 @@ import dev.muster.workflows.saga.SagaProgress;
 import dev.muster.workflows.saga.WorkflowState;
 import java.time.Duration;
 import java.util.List;
-import dev.muster.entities.foundation.request.FailureCodec;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
