@@ -230,11 +230,6 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
         Objects.requireNonNull(turns.heldOutputs()).holdAction(action);
     }
 
-    /** Returns whether the last turn is performed only when its dormant entity has been revived. */
-    public boolean isAwaitingRevival() {
-        return turns.isAwaitingRevival();
-    }
-
     TurnRunner turns() {
         return turns;
     }

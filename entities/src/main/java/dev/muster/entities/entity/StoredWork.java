@@ -6,7 +6,5 @@ public enum StoredWork {
     RECOVERED,
     COMMITTED,
     /** The wake-up schedule has woken the entity. */
-    DUE,
-    /** A turn is waiting for that work. */
-    AWAITED
+    DUE
 }

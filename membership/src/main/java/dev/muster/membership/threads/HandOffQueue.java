@@ -60,14 +60,4 @@ public final class HandOffQueue extends LinkedBlockingQueue<Runnable> {
             lock.unlock();
         }
     }
-
-    /** Returns whether a task is waiting for which no thread is idle. */
-    public boolean hasBacklog() {
-        lock.lock();
-        try {
-            return size() > idleThreads;
-        } finally {
-            lock.unlock();
-        }
-    }
 }

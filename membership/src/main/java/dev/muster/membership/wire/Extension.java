@@ -72,17 +72,9 @@ public final class Extension {
         return tag;
     }
 
-    public boolean isRequired() {
-        return isRequired;
-    }
-
     /** Returns a new reader at the start of the content. */
     public FrameReader content() {
         return FrameReader.withoutVersion(content);
-    }
-
-    public int contentSize() {
-        return content.length;
     }
 
     @Override

@@ -176,11 +176,6 @@ public final class FrameReader {
         return position + length;
     }
 
-    /** Returns whether the section that ends at the given offset has unread fields. */
-    public boolean hasMoreInSection(int sectionEnd) {
-        return position < sectionEnd;
-    }
-
     /** Skips to the end of a section, after checking that the fields read so far did not overrun it. */
     public void endSection(int sectionEnd) {
         if (position > sectionEnd) {

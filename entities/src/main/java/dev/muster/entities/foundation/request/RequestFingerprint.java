@@ -139,11 +139,6 @@ public final class RequestFingerprint {
         return new RequestFingerprint(body, value, hash, context, sender);
     }
 
-    /** Returns the result of {@link #hashSender}, the mark of {@link #withoutSendingEntity}, or {@link #UNKNOWN}. */
-    public long sender() {
-        return sender;
-    }
-
     public RequestFingerprint withSender(long hash) {
         return new RequestFingerprint(body, value, principal, context, Math.max(UNKNOWN, hash));
     }

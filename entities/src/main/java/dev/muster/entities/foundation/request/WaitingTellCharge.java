@@ -40,10 +40,6 @@ public final class WaitingTellCharge {
         return count;
     }
 
-    public long bytes() {
-        return bytes;
-    }
-
     public boolean hasRoomFor(long moreBytes) {
         return bytes + moreBytes <= room(budget);
     }
