@@ -127,6 +127,10 @@ public final class AdminViews {
                 addressesOf(shard.awaited()));
     }
 
+    public static boolean isApplicationType(EntityType<?> type) {
+        return !type.name().startsWith("muster-");
+    }
+
     public static TypeRow typeTotals(Sharding sharding, EntityType<?> type) {
         List<ShardView> all = sharding.shards(type.type());
         List<ShardRow> hosted = toHostedShardRows(type, all);

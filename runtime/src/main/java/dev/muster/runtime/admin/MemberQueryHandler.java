@@ -147,7 +147,10 @@ final class MemberQueryHandler {
                 sharding.localShards().values().stream()
                         .mapToInt(Integer::intValue)
                         .sum(),
-                sharding.counters().entities(),
+                types.stream()
+                        .filter(AdminViews::isApplicationType)
+                        .mapToInt(type -> AdminViews.typeTotals(sharding, type).entities())
+                        .sum(),
                 listStuckWorkflows(types).size(),
                 OverdueMessages.of(node.system())
                         .list(OverdueMessages.DEFAULT_MIN_AGE)

@@ -52,7 +52,7 @@ final class ShardCoverage {
 
     private final NodeServices node;
     private final MemberQueryClient queryClient;
-    private volatile UnusedShards unused = new UnusedShards(Set.of(), Set.of());
+    private volatile UnusedShards unused = new UnusedShards(Set.of(), ConcurrentHashMap.newKeySet());
 
     /** The shards of one type on a member, as bit sets in Base64. The component names are part of the wire format. */
     record TypeShards(String hosted, String known) {}

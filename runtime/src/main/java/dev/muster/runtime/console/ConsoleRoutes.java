@@ -3,6 +3,7 @@ package dev.muster.runtime.console;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.muster.runtime.admin.AdminJson;
 import dev.muster.runtime.admin.AdminReports;
+import dev.muster.runtime.admin.AdminViews;
 import dev.muster.runtime.feature.ConsoleSection;
 import dev.muster.runtime.feature.NodeHooks;
 import dev.muster.runtime.feature.NodeServices;
@@ -77,7 +78,7 @@ public final class ConsoleRoutes {
         int shards = node.settings().hosting().shards();
         ShardAllocationReader allocationReader = new ShardAllocationReader(node.system());
         List<EntityType<?>> applicationTypes =
-                types.stream().filter(ConsoleRoutes::isApplicationType).toList();
+                types.stream().filter(AdminViews::isApplicationType).toList();
         this.node = node;
         this.typeNames =
                 applicationTypes.stream().map(EntityType::name).sorted().toList();
@@ -108,10 +109,6 @@ public final class ConsoleRoutes {
                         sharding.shards(type.type()))));
         this.pictureCache = new PictureCache(() -> MembershipPicture.capture(node), rings);
         this.reports = new AdminReports(node, hooks);
-    }
-
-    static boolean isApplicationType(EntityType<?> type) {
-        return !type.name().startsWith("muster-");
     }
 
     public void addTo(Routes routes) {

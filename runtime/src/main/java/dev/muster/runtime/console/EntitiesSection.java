@@ -44,7 +44,7 @@ record EntitiesSection(
         List<AdminViews.ShardRow> handOffs = new ArrayList<>();
         for (EntityType<?> type : types) {
             AdminViews.TypeRow totals = AdminViews.typeTotals(sharding, type);
-            boolean isShown = ConsoleRoutes.isApplicationType(type);
+            boolean isShown = AdminViews.isApplicationType(type);
             if (isShown) {
                 rates.add(totals);
             }

@@ -43,15 +43,16 @@ function reconnect() {
   watchOpenTab();
 }
 
-/** Passes a document to `show` at an interval, or the failure to `showFailure`, until `signal` is aborted. */
+/** Passes a document and the time of its request to `show`, or the failure to `showFailure`, until `signal` is aborted. */
 async function poll(name, intervalMillis, signal, show, showFailure) {
-  const read = async (response) => {
-    const content = await response.json();
-    if (!signal.aborted) {
-      show(content);
-    }
-  };
   while (!signal.aborted) {
+    const askedMillis = performance.now();
+    const read = async (response) => {
+      const content = await response.json();
+      if (!signal.aborted) {
+        show(content, askedMillis);
+      }
+    };
     try {
       await request(name, signal, read, QUERY_TIMEOUT_MILLIS);
     } catch (failure) {

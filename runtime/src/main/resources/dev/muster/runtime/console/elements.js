@@ -80,6 +80,29 @@ function truncate(text, maxLength = 200) {
   return characters.length > maxLength ? `${characters.slice(0, maxLength).join("")}…` : text;
 }
 
+const INVISIBLE = /[\p{C}\p{DI}]|(?! )\p{Z}|(?<= ) /gu;
+const escapeUnits = (text) => text.replace(/[^]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`);
+const escapeInvisible = (text) => text.replace(INVISIBLE, escapeUnits);
+
+/** An id that could not be retyped from its appearance becomes a JSON string. `parseId` reverses this. */
+function formatId(id) {
+  const isComposed = id === id.normalize();
+  if (isComposed && id === escapeInvisible(id) && !/^[ "]| $/.test(id)) {
+    return id;
+  }
+  return escapeInvisible(JSON.stringify(id)).replace(/[^ -~]/g, (unit) => (isComposed ? unit : escapeUnits(unit)));
+}
+
+function parseId(text) {
+  try {
+    return text.startsWith('"') ? JSON.parse(text) : text;
+  } catch {
+    return text;
+  }
+}
+
+const createId = (id) => createElement("code", "", formatId(truncate(id)));
+
 function formatDuration(millis) {
   if (millis === null || millis === undefined) {
     return "–";

@@ -79,7 +79,7 @@ function indentJson(json) {
     } else if (part === "}" || part === "]") {
       return newLine(-1) + part;
     }
-    return part === "," ? part + newLine(0) : part === ":" ? ": " : part;
+    return part === "," ? part + newLine(0) : part === ":" ? ": " : escapeInvisible(part);
   });
 }
 
@@ -122,7 +122,7 @@ function toWorkflowRow(type, { id, phase, step, since, reason }) {
 
 element("entity-form").addEventListener("submit", (event) => {
   event.preventDefault();
-  lookUpEntity({ type: element("entity-type").value, id: element("entity-id").value });
+  lookUpEntity({ type: element("entity-type").value, id: parseId(element("entity-id").value) });
 });
 element("workflow-list-form").addEventListener("submit", (event) => {
   event.preventDefault();

@@ -10,8 +10,10 @@ const ALL_CLEAR_BY_REPORT = {
   "overdue-messages": "No message or reminder is overdue.",
 };
 
-const reports = new Map(); // For each watched report: atMillis, missing, noteIfComplete and failure.
+const reports = new Map(); // For each watched report: atMillis, askedMillis, missing, noteIfComplete and failure.
 let clusterDoubt = ""; // Why no report can be complete at the moment.
+let hasJoined = true;
+let membersChangedMillis = 0; // A report that was requested earlier describes other members.
 
 function watchProblems(signal) {
   for (const name of Object.keys(ALL_CLEAR_BY_REPORT)) {
@@ -22,9 +24,11 @@ function watchProblems(signal) {
 function watchReport(name, signal, show) {
   const report = reports.get(name) ?? { missing: [] };
   reports.set(name, report);
-  const onReport = (content) => {
-    Object.assign(report, { atMillis: Date.now() - (content.ageMillis ?? 0), failure: "" });
-    show(content);
+  const onReport = (content, askedMillis) => {
+    if (hasJoined) {
+      Object.assign(report, { atMillis: Date.now() - (content.ageMillis ?? 0), askedMillis, failure: "" });
+      show(content);
+    }
   };
   const onFailure = (failure) => {
     report.failure = describeFailure(failure);
@@ -46,13 +50,15 @@ function judgeReports() {
 }
 
 function judgeReport(name) {
-  const { atMillis, missing, noteIfComplete, failure } = reports.get(name);
+  const { atMillis, askedMillis, missing, noteIfComplete, failure } = reports.get(name);
   const age = atMillis ? ` The last report is from ${formatTime(atMillis)}.` : "";
   const doubt = [
+    !hasJoined && "Not joined yet.",
     failure && `Unknown: ${failure}.${age}`,
     Date.now() - atMillis > MAX_REPORT_AGE_MILLIS && `Unknown: waiting for a new report.${age}`,
     missing.length && `Incomplete: no report from ${truncate(missing.join(", "))}.`,
     clusterDoubt && `Incomplete: ${clusterDoubt}.`,
+    askedMillis < membersChangedMillis && `Unknown: the members have changed.${age}`,
   ].find(Boolean);
   markIncomplete(name, Boolean(doubt));
   showProblemNote(name, doubt ? "bad" : "", doubt ?? noteIfComplete ?? "Waiting for the first report…");
@@ -98,7 +104,7 @@ function showProblemNote(name, tone, text) {
 }
 
 function toProblemRow({ subject, since, details }) {
-  const activity = details?.activity ? [createElement("bdi", "", details.activity), " · "] : [];
+  const activity = details?.activity ? [createElement("bdi", "", escapeInvisible(details.activity)), " · "] : [];
   return createElement(
     "li",
     "",
@@ -109,5 +115,5 @@ function toProblemRow({ subject, since, details }) {
 }
 
 function toEntityId(type, { id, isWorkflow }) {
-  return isWorkflow ? createWorkflowLink(type, id) : createElement("code", "", truncate(id));
+  return isWorkflow ? createWorkflowLink(type, id) : createId(id);
 }

@@ -26,7 +26,7 @@ function showSubscriptions({ subscribers, gaps, failedPolls, sources, missing })
 
 function toSourceRow({ kind, type, id, subscribers, isFailing, failure }) {
   const subject = { watch: `Watch of ${type}`, events: `Events of ${type}`, topic: "Topic" }[kind] ?? type;
-  const name = id === null ? createElement("small", "", kind === "topic" ? "name hidden" : "id hidden") : createElement("code", "", id);
+  const name = id === null ? createElement("small", "", kind === "topic" ? "name hidden" : "id hidden") : createId(id);
   return createElement(
     "li",
     "",

@@ -40,7 +40,7 @@ function showSlow(report) {
 
 function showUsage(name, { rows, entities, missing, omitted }, figuresOfType, figuresOfEntity, noteIfEmpty) {
   const describe = ({ type, id, member }) =>
-    createElement("span", "", `${type} `, id === undefined ? "" : createElement("code", "", truncate(id)), createElement("small", "place", member));
+    createElement("span", "", `${type} `, id === undefined ? "" : createId(id), createElement("small", "place", member));
   setChildren(name, rows.slice(0, MAX_USAGE_ROWS).map((row) => tableRow(describe(row), figuresOfType(row))));
   setChildren(`${name}-entities`, entities.map((entity) => tableRow(describe(entity), figuresOfEntity(entity))));
   element(`${name}-entities`).parentNode.hidden = entities.length === 0;

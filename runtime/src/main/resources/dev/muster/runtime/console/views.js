@@ -17,6 +17,10 @@ function showState(state) {
   if (lastState && !before) {
     reloadWorkflowTypes();
   }
+  if (lastState && describeMembership(lastState.cluster) !== describeMembership(state.cluster)) {
+    membersChangedMillis = performance.now();
+  }
+  hasJoined = state.cluster.members.length > 0 || (hasJoined && Boolean(before)); // A removed node may have no members either.
   lastState = state;
   state.cluster.features?.forEach((feature) => revealPanel(PANEL_BY_FEATURE[feature], true));
   showNode(state.cluster);
@@ -31,6 +35,9 @@ function showState(state) {
   showPresence(state.presence, state.cluster);
   showHistory(state.cluster);
 }
+
+const describeMembership = ({ run, totals, members }) =>
+  [run, totals.members, ...members.map(({ uid, status, reachable }) => [uid, status, reachable]).sort()].join();
 
 /** Removes user data from the page immediately, even while the node is unreachable. */
 function hideUserData() {
@@ -61,7 +68,7 @@ function showNode(cluster) {
 
 function showFigures({ cluster, entities }, before) {
   const totals = cluster.totals;
-  setText("reachable", `${formatNumber(totals.reachable)} of ${formatNumber(totals.members)}`);
+  setText("reachable", hasJoined ? `${formatNumber(totals.reachable)} of ${formatNumber(totals.members)}` : "Not joined yet");
   element("reachable").classList.toggle("bad", totals.reachable < totals.members);
   setText("entities", formatNumber(entities.entities ?? totals.entities));
   if (!before) {
@@ -229,7 +236,7 @@ function showEntities(part, cluster) {
           "span",
           "",
           `${entity.type} `,
-          entity.id === null ? createElement("small", "", "id hidden") : createElement("code", "", entity.id),
+          entity.id === null ? createElement("small", "", "id hidden") : createId(entity.id),
         ),
         createElement("span", "", `${formatNumber(entity.perSecond)}/s`),
       ),
@@ -299,12 +306,12 @@ function showPresence(part, cluster) {
   setChildren(
     "topics",
     part.largest.map((topic) => {
-      const keys = topic.keys.flatMap((key, index) => [index ? ", " : "", createElement("code", "", key)]);
+      const keys = topic.keys.flatMap((key, index) => [index ? ", " : "", createId(key)]);
       const more = topic.keys.length ? " and more" : "too many to list";
       return createElement(
         "li",
         "",
-        createElement("code", "", topic.name),
+        createId(topic.name),
         createElement("span", "", formatNumber(topic.sessions)),
         createElement("small", "", ...keys, topic.hasMoreKeys ? more : ""),
       );

@@ -65,7 +65,7 @@ function showWorkflowNote(tone, text) {
 function selectWorkflow(type, id) {
   selection = { type, id };
   element("workflow-type").value = type;
-  element("workflow-id").value = id;
+  element("workflow-id").value = formatId(id);
   if (id) {
     clearWorkflow("", "Loading…");
   } else {
@@ -144,7 +144,7 @@ function toBranchRow({ path, phase, reason, childType, childId }) {
   return createElement(
     "li",
     PHASE_TONES[phase],
-    createElement("span", "", truncate(path)),
+    createElement("span", "", formatId(truncate(path))),
     createElement("span", "state", phase),
     ...(childType ? [describeRelative(childType, childId)] : []),
     ...(reason ? [createElement("span", "reason", truncate(reason))] : []),
@@ -161,7 +161,7 @@ const describeRelative = (type, id) => createElement("span", "", `${type} `, cre
 
 /** The target is stored in attributes, so that `setChildren` does not reuse a link to another workflow. */
 function createWorkflowLink(type, id) {
-  const link = createElement("button", "link", createElement("code", "", truncate(id)));
+  const link = createElement("button", "link", createId(id));
   Object.assign(link.dataset, { type, id });
   link.addEventListener("click", () => {
     selectWorkflow(type, id);
@@ -174,5 +174,5 @@ function createWorkflowLink(type, id) {
 
 element("workflow-form").addEventListener("submit", (event) => {
   event.preventDefault();
-  selectWorkflow(element("workflow-type").value, element("workflow-id").value);
+  selectWorkflow(element("workflow-type").value, parseId(element("workflow-id").value));
 });

@@ -30,10 +30,12 @@ import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -66,7 +68,12 @@ class ConsoleOnCallBrowserIT {
         Files.writeString(folder.resolve("token"), TOKEN);
         store = new DemoStore.PostgresqlProcess(PostgresqlServer.start());
         servers = Server.cluster(3, OnCallNode.class, folder);
-        for (Server server : servers) {
+        start(servers.get(0));
+        patiently().ignoreExceptions().until(() -> get("/console/state").has("cluster"));
+    }
+
+    private static void formCluster() throws IOException {
+        for (Server server : servers.subList(1, 3)) {
             start(server);
         }
         servers.forEach(Server::awaitReady);
@@ -89,6 +96,62 @@ class ConsoleOnCallBrowserIT {
         if (store != null) {
             store.close();
         }
+    }
+
+    @BeforeEach
+    void formClusterAfterItsTest(TestInfo test) throws IOException {
+        if (servers.get(1).jvm == null && !test.getTags().contains("unjoined")) {
+            formCluster();
+        }
+    }
+
+    @Test
+    @Order(0)
+    @Tag("unjoined")
+    void a_node_that_waits_for_the_others_has_not_joined_yet_and_reports_no_error() throws IOException {
+        Page page = open("workflows");
+
+        assertThat(page.locator("#reachable")).hasText("Not joined yet");
+        assertThat(page.locator("#stuck-workflows-note")).hasText("Not joined yet.");
+        assertThat(page.locator("#tabs [value=delivery] b")).hasText("?");
+        for (String report : List.of(
+                "stuck-workflows",
+                "overdue-messages",
+                "stalled-consumers",
+                "readiness",
+                "views",
+                "shards",
+                "memory",
+                "slow",
+                "subscriptions",
+                "sources")) {
+            assertThat(send(request("/console/" + report)).statusCode())
+                    .as(report)
+                    .isEqualTo(200);
+        }
+        screenshot(page, "not-joined");
+
+        formCluster();
+        assertThat(page.locator("#stuck-workflows-total")).hasText(ALL_STUCK);
+        assertThat(CHROMIUM.complaints()).isEmpty();
+    }
+
+    @Test
+    @Order(1)
+    void the_number_of_entities_is_that_of_ctl() {
+        Page page = open("cluster");
+
+        patiently().untilAsserted(() -> {
+            JsonNode own = get("/muster/status")
+                    .path("rows")
+                    .valueStream()
+                    .filter(row -> row.path("member").asText().equals(addressOf(0)))
+                    .findFirst()
+                    .orElseThrow();
+            assertThat(own.path("entities").asInt()).isPositive();
+            assertThat(page.locator("#entities").textContent())
+                    .isEqualTo(own.path("entities").asText());
+        });
     }
 
     @Test
@@ -257,6 +320,16 @@ class ConsoleOnCallBrowserIT {
         assertThat(page.locator("#stuck-workflows-total")).hasText(ALL_STUCK);
         assertThat(get("/muster/workflows/stuck").findValuesAsText("member")).contains(addressOf(2));
 
+        Page withoutReports = open("delivery");
+        assertThat(withoutReports.locator("#overdue-messages-note")).hasText("No message or reminder is overdue.");
+        withoutReports.route("**/overdue-messages", route -> {});
+        withoutReports.evaluate("""
+                () => new MutationObserver(() => {
+                  if (element("reachable").textContent === "2 of 2") {
+                    window.noteAfterRemoval ??= element("overdue-messages-note").textContent;
+                  }
+                }).observe(element("reachable"), { childList: true })""");
+
         servers.get(2).jvm.kill();
 
         patiently().until(() -> {
@@ -274,6 +347,11 @@ class ConsoleOnCallBrowserIT {
             return isComplete;
         });
         assertThat(page.locator("#reachable")).hasText("2 of 2");
+        assertThat(withoutReports
+                        .waitForFunction("window.noteAfterRemoval")
+                        .jsonValue()
+                        .toString())
+                .containsPattern(DOUBT);
         assertThat(page.locator("#stuck-workflows-total")).hasText(ALL_STUCK);
     }
 

@@ -4,6 +4,7 @@ import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertTha
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
@@ -32,12 +33,16 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** The console's workflow view and problem reports on two nodes, through a proxy. User text looks like HTML. */
 @Tag("slow")
@@ -46,6 +51,7 @@ class ConsoleWorkflowsBrowserIT {
     private static final String ID = "<img src=x onerror=alert('secret')> \"a&b=c\" #1+/?%";
     private static final String STEP = "<b>\"secret\"</b> it's";
     private static final String REASON = "</svg><script>alert(\"secret\")</script>";
+    private static final String RIGHT_TO_LEFT = Character.toString(0x202E);
     private static final int STUCK_COUNT = 8;
 
     /** Returns the text of each step or label that overlaps another one, or that is wider than its box. */
@@ -86,6 +92,14 @@ class ConsoleWorkflowsBrowserIT {
             forEach("publish", drafts -> List.of("web", "print"), channel -> channel, (drafts, channel) -> nothing());
             step("notify " + "everybody ".repeat(10), drafts -> nothing()).next(WorkflowStep.END);
             step("escalate", drafts -> nothing()).next("approve");
+        }
+    }
+
+    public static final class Signature extends Workflow<Signature, Integer> {
+        public record Sign() implements Request<Signature, Void> {}
+
+        Signature() {
+            waitFor("sign", Sign.class);
         }
     }
 
@@ -140,6 +154,38 @@ class ConsoleWorkflowsBrowserIT {
                 .forEach(i -> node.entity(Review.class, "review-" + i).await(Review.start(0)));
     }
 
+    @ParameterizedTest
+    @MethodSource("idsAndTheirTexts")
+    void an_id_is_listed_so_that_it_can_be_retyped(String id, String text) {
+        node.entity(Signature.class, id).await(Signature.start(0));
+        Page page = CHROMIUM.open(proxy.address("/console#workflows"));
+        page.locator("#token").fill(TOKEN);
+        page.locator("#token").press("Enter");
+
+        page.locator("#workflow-list-type").selectOption("Signature");
+        page.locator("#workflow-list-form button").first().click();
+        assertThat(page.locator("#workflow-list-note")).containsText("as of");
+        assertThat(page.locator("#workflow-list code").allInnerTexts()).contains(text);
+
+        show(page, "Signature", text);
+        assertThat(page.locator("#workflow-facts")).containsText("sign");
+        page.locator("#tabs [value=entities]").click();
+        page.locator("#entity-type").selectOption("Signature");
+        page.locator("#entity-id").fill(text);
+        page.locator("#entity-id").press("Enter");
+        assertThat(page.locator("#entity-stored")).containsText("\"id\": \"");
+        assertThat(page.locator("#entity-stored").textContent()).doesNotContain(RIGHT_TO_LEFT);
+    }
+
+    static Stream<Arguments> idsAndTheirTexts() {
+        return Stream.of(
+                arguments(RIGHT_TO_LEFT + "evil", "\"\\u202eevil\""),
+                arguments(" a  b", "\" a \\u0020b\""),
+                arguments("\"quoted\"", "\"\\\"quoted\\\"\""),
+                arguments("cafe" + Character.toString(0x301), "\"cafe\\u0301\""),
+                arguments("Zoë 東京", "Zoë 東京"));
+    }
+
     private static Node.Builder shop(Path folder) {
         return Node.named("food")
                 .data(folder)
@@ -150,6 +196,7 @@ class ConsoleWorkflowsBrowserIT {
                 .entity(CourierSearch.class, CourierSearch::new)
                 .entity(Courier.class, Courier::new)
                 .entity(Review.class, Review::new)
+                .entity(Signature.class, Signature::new)
                 .entity(Alarm.class, Alarm::new)
                 .entity(Counter.class, Counter::new)
                 .consumer("invoices", Counter.class, event -> failedFuture(new IllegalStateException(REASON)))
