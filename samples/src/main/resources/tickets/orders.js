@@ -20,9 +20,13 @@ function watchPage(newTokens) {
   }
   element("newer").disabled = tokens.length === 0;
   element("older").disabled = true;
+  element("orders").replaceChildren(); // They belong to another page or stage.
+  element("empty").hidden = true;
+  element("page").textContent = `Page ${tokens.length + 1}`;
   stopWatching();
   stopWatching = listenWhileVisible(`/live/orders?${query}`, {
     message: showPage,
+    restarted: () => showConnection("doubt", "Connecting…"),
     disconnected: () => showConnection("doubt", "Reconnecting…"),
     // A release that changes the view's indexes may refuse the tokens of the previous one.
     refused: () => (tokens.length > 0 ? watchPage([]) : showConnection("bad", "Not available")),
@@ -33,7 +37,6 @@ function showPage({ rows, next, failedEntities }) {
   showConnection("good", failedEntities > 0 ? `Live, except for ${failedEntities} orders` : "Live");
   element("orders").replaceChildren(...rows.map(createRow));
   element("empty").hidden = rows.length > 0;
-  element("page").textContent = `Page ${tokens.length + 1}`;
   element("older").disabled = next === null;
   nextToken = next;
 }

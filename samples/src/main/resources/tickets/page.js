@@ -36,11 +36,15 @@ export function showConnection(tone, text) {
   Object.assign(element("connection"), { className: `pill dot ${tone}`, textContent: text });
 }
 
-/** Like `listen`, but a hidden tab gives its connection back. Without a socket, all tabs share six over HTTP/1.1. */
+/**
+ * Like `listen`, but a hidden tab gives its connection back. Without a socket, all tabs share six over HTTP/1.1.
+ * The handler `restarted` is called whenever the previous messages stop being current for that reason, and at first.
+ */
 export function listenWhileVisible(url, handlers) {
   let stop = () => {};
   const update = () => {
     stop();
+    handlers.restarted?.();
     stop = document.hidden ? () => {} : listen(url, handlers);
   };
   document.addEventListener("visibilitychange", update);

@@ -112,7 +112,11 @@ onSingleClick("hold", () => {
 });
 
 saveSession();
-listenWhileVisible("/concerts/jazz/seats", { message: onSeats, disconnected: () => showConnection("doubt", "Reconnecting…") });
+listenWhileVisible("/concerts/jazz/seats", {
+  message: onSeats,
+  restarted: () => showConnection("doubt", "Connecting…"),
+  disconnected: () => showConnection("doubt", "Reconnecting…"),
+});
 listenWhileVisible(`/customers/${session.customer}/account`, { message: onAccount, disconnected: () => (element("balance").textContent = "–") });
 if (latestOrder()) {
   stage = "working";

@@ -51,6 +51,7 @@ class OrderListBrowserIT {
             buyer.getByText("Hold seats").click();
             assertThat(order).containsText("Held");
             list.locator("#stage").selectOption("WORKING");
+            assertThat(list.locator("#connection")).hasText("Live");
             // Too few orders are still on their way to the queue to push the buyer's off the first page.
             assertThat(list.locator("#orders tr")).not().hasCount(10);
             list.locator("#stage").selectOption("WAITING");
@@ -100,6 +101,34 @@ class OrderListBrowserIT {
                 assertThat(list.locator("#orders tr").first()).containsText("Canceled");
                 assertThat(CHROMIUM.complaints()).allMatch(text -> text.contains("502"));
             }
+        }
+    }
+
+    @Test
+    void a_suspended_shop_is_not_live_for_a_new_filter_or_a_tab_that_returns(@TempDir Path directory) throws Exception {
+        try (ShopCluster cluster = new ShopCluster(directory)) {
+            cluster.addNode();
+            Shop shop = cluster.liveNodes().get(0);
+            cluster.hold("jazz", "A1");
+            Page list = CHROMIUM.open(shop.page().resolve("/orders.html"));
+            Page seats = CHROMIUM.open(shop.page());
+            assertThat(list.locator("#orders tr.held")).hasCount(1);
+            assertThat(seats.locator("#connection")).hasText("Live");
+            setHidden(seats, true);
+            shop.jvm().pauser().pause();
+
+            list.locator("#stage").selectOption("CANCELED");
+            setHidden(seats, false);
+
+            assertThat(list.locator("#orders tr").count()).isZero();
+            assertThat(list.locator("#empty").isVisible()).isFalse();
+            assertThat(list.locator("#connection").textContent()).isEqualTo("Connecting…");
+            assertThat(seats.locator("#connection").textContent()).isEqualTo("Connecting…");
+
+            shop.jvm().pauser().resume();
+            assertThat(list.locator("#empty")).isVisible();
+            assertThat(list.locator("#connection")).hasText("Live");
+            assertThat(seats.locator("#connection")).hasText("Live");
         }
     }
 

@@ -249,6 +249,30 @@ class ShopBrowserIT {
     }
 
     @Test
+    void a_cancellation_just_after_the_checkout_either_cancels_or_is_refused() throws Exception {
+        Page page = openShop();
+        cluster.post("/customers/hasty/deposit?cents=100000");
+
+        for (int millis = 0; millis < 100; millis += 4) {
+            String order = "/orders/hasty-" + millis;
+            cluster.post(order + "?customer=hasty&seats=A1&concert=hasty-" + millis);
+            await().atMost(TIMEOUT)
+                    .until(() -> cluster.get(order).path("phase").asText().equals("WAITING"));
+            Object failure = page.evaluate("""
+                    async ([order, millis]) => {
+                      const { newRequest, post } = await import("/page.js");
+                      await post(newRequest(`${order}/checkout`));
+                      await new Promise((resolve) => setTimeout(resolve, millis));
+                      return post(newRequest(`${order}/cancel`));
+                    }""", List.of(order, millis));
+
+            String phase = await().atMost(TIMEOUT)
+                    .until(() -> cluster.get(order).path("phase").asText(), name -> name.endsWith("DONE"));
+            assertThat(failure).as(order).isEqualTo(phase.equals("DONE") ? "Refused: this order is not open" : "");
+        }
+    }
+
+    @Test
     void a_purchase_and_the_list_of_orders_fit_a_phone() {
         Page page = openShop();
         page.setViewportSize(320, 640);

@@ -15,6 +15,9 @@ import java.util.SortedSet;
  * reverse order. The customer sees the reason, so each failure leads to a step that words it.
  */
 public final class Order extends Workflow<Order, Order.Plan> {
+    /** This step has no compensation, so an order that is undone during it is sold all the same if it succeeds. */
+    static final String LAST_STEP = "sell";
+
     private static final Duration HOLD_TIMEOUT = Duration.ofMinutes(10);
     private static final int MAX_NAME_LENGTH = 100;
 
@@ -56,7 +59,7 @@ public final class Order extends Workflow<Order, Order.Plan> {
                 .undo(plan -> call(key -> provider.transfer(key, plan.concert(), -plan.cents())))
                 .limitUndo(PaymentProvider.LIMIT)
                 .onRetriesExhausted("give up");
-        step("sell", plan -> ask(Concert.class, plan.concert(), new Concert.Sell(id(), plan.customer())))
+        step(LAST_STEP, plan -> ask(Concert.class, plan.concert(), new Concert.Sell(id(), plan.customer())))
                 .next(WorkflowStep.END);
         step("expire", plan -> refuse("the hold has expired"));
         step("give up", plan -> refuse("the payment provider was not available"));

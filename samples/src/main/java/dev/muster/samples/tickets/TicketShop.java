@@ -12,6 +12,7 @@ import dev.muster.runtime.web.WebResponse;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.FailureReason;
 import dev.muster.sharding.RequestRejected;
+import dev.muster.sharding.WorkflowStatus;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.TreeSet;
@@ -133,16 +134,25 @@ public final class TicketShop {
         routes.postAsync(
                 "/orders/{id}/checkout",
                 request -> acceptedOrRefused(
-                        request.once(order(node, request)).ask(new Order.CheckOut()),
+                        request.once(order(node, request))
+                                .ask(new Order.CheckOut())
+                                .thenApply(ignored -> true),
                         "this order has no seats on hold"));
-        routes.postAsync(
-                "/orders/{id}/cancel",
-                request -> acceptedOrRefused(
-                        request.once(order(node, request)).ask(Order.undo("you released the seats")),
-                        "this order is not open"));
+        routes.postAsync("/orders/{id}/cancel", request -> cancel(order(node, request), request));
         routes.postAsync(
                 "/rush",
                 request -> json(request.once(rush(node, request)).ask(Rush.run(new Rush.Plan(ORDERS_PER_RUSH)))));
+    }
+
+    /** Accepts the request only if the order will end as canceled. */
+    private static CompletionStage<WebResponse> cancel(EntityRef<Order> order, WebRequest request) {
+        CompletionStage<Boolean> isCanceled = request.once(order)
+                .ask(Order.undo("you released the seats"))
+                .thenCompose(status -> status.step().equals(Order.LAST_STEP)
+                        ? order.ask(Order.end())
+                        : CompletableFuture.completedStage(status))
+                .thenApply(status -> status.phase() != WorkflowStatus.Phase.DONE);
+        return acceptedOrRefused(isCanceled, "this order is not open");
     }
 
     private static Customer.Deposit readDeposit(WebRequest request) {
@@ -183,8 +193,10 @@ public final class TicketShop {
     }
 
     /** A workflow words its own rejections for operators, so the customer gets {@code refusal} instead. */
-    private static CompletionStage<WebResponse> acceptedOrRefused(CompletionStage<?> reply, String refusal) {
-        return reply.thenApply(ignored -> WebResponse.of(202, "text/plain; charset=utf-8", "Accepted.\n"))
+    private static CompletionStage<WebResponse> acceptedOrRefused(CompletionStage<Boolean> reply, String refusal) {
+        return reply.thenApply(isAccepted -> isAccepted
+                        ? WebResponse.of(202, "text/plain; charset=utf-8", "Accepted.\n")
+                        : WebResponse.problem(409, refusal))
                 .exceptionallyCompose(failure -> failure.getCause() instanceof RequestRejected rejected
                                 && rejected.reason() == FailureReason.REJECTED
                         ? CompletableFuture.completedStage(WebResponse.problem(409, refusal))

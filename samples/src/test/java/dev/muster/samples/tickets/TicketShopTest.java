@@ -3,6 +3,7 @@ package dev.muster.samples.tickets;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.runtime.Node;
+import dev.muster.sharding.WorkflowStatus;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -13,6 +14,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -23,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("extended")
 class TicketShopTest {
     private static final Duration LONG = Duration.ofMinutes(1);
+    private static final HttpClient HTTP = HttpClient.newHttpClient();
 
     @Test
     void an_order_charges_the_customer_and_delivers_the_tickets(@TempDir Path data) {
@@ -62,10 +68,38 @@ class TicketShopTest {
         }
     }
 
+    @Test
+    void a_cancellation_during_the_last_step_is_refused_if_the_order_is_sold(@TempDir Path data) throws Exception {
+        BlockingQueue<CompletableFuture<String>> transfers = new LinkedBlockingQueue<>();
+        PaymentProvider provider = (key, concert, cents) -> {
+            CompletableFuture<String> receipt = new CompletableFuture<>();
+            return cents > 0 && transfers.add(receipt) ? receipt : CompletableFuture.completedFuture("refund");
+        };
+        try (Node node = TicketShop.nodeBuilderWith(provider)
+                .data(data)
+                .web(0, TicketShop::registerRoutes)
+                .start()) {
+            node.entity(Customer.class, "ann").await(new Customer.Deposit(100_000));
+            for (String seat : Concert.SEATS.subList(0, 8)) {
+                post(node, "/orders/" + seat + "?customer=ann&concert=jazz&seats=" + seat);
+                post(node, "/orders/" + seat + "/checkout");
+
+                transfers.poll(LONG.toSeconds(), TimeUnit.SECONDS).complete("receipt");
+                int status = post(node, "/orders/" + seat + "/cancel").statusCode();
+
+                WorkflowStatus end = node.entity(Order.class, seat)
+                        .ask(Order.end(), LONG)
+                        .toCompletableFuture()
+                        .join();
+                assertThat(status).isEqualTo(end.phase() == WorkflowStatus.Phase.DONE ? 409 : 202);
+            }
+        }
+    }
+
     private static HttpResponse<String> get(Node node, String path) throws Exception {
         HttpRequest request =
                 HttpRequest.newBuilder(node.webAddress().resolve(path)).build();
-        return HttpClient.newHttpClient().send(request, BodyHandlers.ofString());
+        return HTTP.send(request, BodyHandlers.ofString());
     }
 
     private static HttpResponse<String> post(Node node, String path) throws Exception {
@@ -73,7 +107,7 @@ class TicketShopTest {
                 .header("Idempotency-Key", UUID.randomUUID().toString())
                 .POST(BodyPublishers.noBody())
                 .build();
-        return HttpClient.newHttpClient().send(request, BodyHandlers.ofString());
+        return HTTP.send(request, BodyHandlers.ofString());
     }
 
     private static void assertRefused(HttpResponse<String> response, int status, String detail) {
