@@ -4,22 +4,22 @@ import { buildModel } from "./model.js";
 import { showPresence } from "./presence.js";
 import { showReplicas } from "./replicas.js";
 import { showSharding } from "./sharding.js";
-import { control, follow, hasControls, isLauncherLost, keepPolling, latestReadings, launcher } from "./sources.js";
+import { control, describeLauncher, follow, hasControls, isLauncherLost, keepPolling, latestReadings, launcher } from "./sources.js";
 import { showSplitBrain } from "./split-brain.js";
 import { playTour, TAKEN_OVER } from "./tour.js";
 import { addVisit, showVisits } from "./visits.js";
 
 const INVITATION = "Kill or cut off a node, and watch Visits and Presence carry on. Or play the tour, which takes about 90 seconds.";
 const WITHOUT_CONTROLS = "A node serves this page. To kill or cut off nodes, open the address that ./muster demo prints.";
+const STOPPED = "The demo has stopped. Run ./muster demo again, and open the address that it prints.";
+const NOTICE_MILLIS = 20000;
 
 let model = null;
-let tour = null;
-let actionFailure = "";
+let tour = null; // The controller of the tour that this window plays.
+let ownCaption = null;
+let notice = null; // The outcome of the visitor's latest action: a `failure`, or the tour's last `sentence`.
 
 function show() {
-  if (!model || element("controls").hidden === hasControls()) {
-    say("", hasControls() ? INVITATION : WITHOUT_CONTROLS);
-  }
   const built = buildModel(launcher, latestReadings());
   showMembership(built, launcher, takeOver);
   showSplitBrain(built, launcher);
@@ -31,17 +31,44 @@ function show() {
   setText("connection", text);
   element("controls").hidden = !hasControls();
   setAttributes(element("heal"), { "aria-disabled": !model.isCut });
+  const refusedIn = notice?.failure?.refusedIn;
+  if (Date.now() > notice?.untilMillis || (refusedIn && refusedIn !== describeLauncher())) {
+    notice = null;
+  }
   const startFailure = model.nodes.find((node) => node.failure)?.failure;
-  setText("failure", actionFailure || (startFailure ? `${startFailure}. Add a node to try again.` : ""));
+  setText("failure", isLauncherLost ? "" : (notice?.failure?.message ?? (startFailure ? `${startFailure}. Add a node to try again.` : "")));
+  showStory();
 }
 
-/** Runs an action of the visitor, and shows why it failed until the next one. */
+/** Shows the tour of this window or of another one, or else what the visitor can do. */
+function showStory() {
+  const caption = isLauncherLost ? null : tour ? ownCaption : JSON.parse(launcher?.tour || "null");
+  const sentence = isLauncherLost ? STOPPED : (caption?.sentence ?? notice?.sentence ?? (hasControls() ? INVITATION : WITHOUT_CONTROLS));
+  setText("tour", tour ? "Stop the tour" : "Play the tour");
+  element("tour-status").hidden = !caption;
+  if (caption) {
+    setAttributes(element("progress"), { value: caption.step, max: caption.steps });
+    setText("step", `Step ${caption.step} of ${caption.steps}`);
+    setText("waiting", caption.waiting);
+  }
+  document.querySelectorAll("section").forEach((section) => section.classList.toggle("toured", section.id === caption?.panel));
+  if (element("narration").textContent !== sentence) {
+    setText("narration", sentence);
+    element(caption?.panel)?.scrollIntoView({ block: "nearest", behavior: prefersReducedMotion() ? "auto" : "smooth" });
+  }
+}
+
+function setNotice(content) {
+  notice = { ...content, untilMillis: Date.now() + NOTICE_MILLIS };
+}
+
+/** Runs an action of the visitor. A failure is shown for a while, and a refusal only as long as its cause lasts. */
 async function attempt(action) {
-  actionFailure = "";
+  notice = null;
   try {
     await action();
   } catch (failure) {
-    actionFailure = failure.message;
+    setNotice({ failure });
   }
 }
 
@@ -51,17 +78,9 @@ function takeOver(action) {
   return attempt(action);
 }
 
-function say(panel, sentence) {
-  setText("narration", sentence);
-  document.querySelectorAll("section").forEach((section) => section.classList.toggle("toured", section.id === panel));
-  element(panel)?.scrollIntoView({ block: "nearest", behavior: prefersReducedMotion() ? "auto" : "smooth" });
-}
-
-function showProgress({ step, steps, waiting }) {
-  element("tour-status").hidden = false;
-  setAttributes(element("progress"), { value: step, max: steps });
-  setText("step", `Step ${step} of ${steps}`);
-  setText("waiting", waiting);
+function showOwnCaption(caption) {
+  ownCaption = caption;
+  showStory();
 }
 
 async function toggleTour() {
@@ -69,23 +88,18 @@ async function toggleTour() {
     return tour.abort();
   }
   const { signal } = (tour = new AbortController());
-  setText("tour", "Stop the tour");
+  showOwnCaption(null);
   try {
-    await keepPolling(() => playTour(() => model, say, showProgress, signal));
-    endTour(element("narration").textContent);
+    await keepPolling(() => playTour(() => model, showOwnCaption, signal));
+    setNotice({ sentence: ownCaption.sentence });
   } catch (failure) {
-    endTour(INVITATION);
     if (!signal.aborted) {
       throw failure;
     }
+  } finally {
+    tour = null;
+    showStory();
   }
-}
-
-function endTour(sentence) {
-  tour = null;
-  element("tour-status").hidden = true;
-  setText("tour", "Play the tour");
-  say("", sentence);
 }
 
 // A double click is one command, except on a button that counts clicks.

@@ -3,7 +3,7 @@ import { post } from "./sources.js";
 
 const FRUIT = ["apple", "pear", "plum"];
 const WEATHER = ["sun", "rain", "snow"];
-const VALUES = [(state) => state.clicks, (state) => state.fruit.join(), (state) => state.weather];
+const VALUES = [(state) => `${state.clicks} ${state.clicksChecksum}`, (state) => state.fruit.join(), (state) => state.weather];
 
 let nodesByName = new Map();
 let agreed = null; // The counter and each process's own clicks, when the copies were last equal.
@@ -21,6 +21,7 @@ export function showReplicas({ nodes, observers, hasTwoSides }, attempt) {
   updateKeyed(element("replicas"), shown, (node) => node.name, (node) => createCopy(node, attempt), (copy, node) => updateCopy(copy, node, differs));
   observers.forEach(({ name, reading: { state } }) => ownClicksByRun.set(state.run, { name, count: state.ownClicks }));
   const clicks = Math.min(...observers.map((node) => node.reading.state.clicks));
+  const looksEqual = differs[0] && observers.every((node) => node.reading.state.clicks === clicks);
   if (nodes.every((node) => node.hasEnded)) {
     beforeCut = null; // The counter lives in memory, so the next node starts at 0.
   } else if (hasTwoSides && !hadTwoSides) {
@@ -29,19 +30,20 @@ export function showReplicas({ nodes, observers, hasTwoSides }, attempt) {
     agreed = { clicks, own: new Map(ownClicksByRun) };
   }
   hadTwoSides = hasTwoSides;
-  const [tone, text] = observers.length ? describeMerge(differs.includes(true), hasTwoSides, clicks) : ["", ""];
+  const [tone, text] = observers.length ? describeMerge(differs.includes(true), looksEqual, hasTwoSides, clicks) : ["", ""];
   setAttributes(element("merge"), { class: `note ${tone}` });
   setText("merge", text);
   return tone === "good";
 }
 
-function describeMerge(areDifferent, hasTwoSides, clicks) {
+function describeMerge(areDifferent, looksEqual, hasTwoSides, clicks) {
   const since = ([run, { name, count }]) => [name, count - (beforeCut.own.get(run)?.count ?? 0)];
   const counts = beforeCut ? [...ownClicksByRun].map(since).filter(([, count]) => count).sort() : [];
   const expected = counts.reduce((sum, [, count]) => sum + count, beforeCut?.clicks ?? 0);
   const sum = `${[`${beforeCut?.clicks} before the cut`, ...counts.map(([name, count]) => `${count} on ${name}`)].join(" + ")} = ${expected}`;
   if (hasTwoSides) {
-    return areDifferent ? ["doubt", "The copies differ. They merge when you heal the network, or when the losing side exits."] : ["", "Write on both sides of the cut."];
+    const detail = looksEqual ? ": the counters have the same total, but of different clicks" : "";
+    return areDifferent ? ["doubt", `The copies differ${detail}. They merge when you heal the network, or when the losing side exits.`] : ["", "Write on both sides of the cut."];
   } else if (areDifferent) {
     return ["doubt", "The copies are merging…"];
   } else if (counts.length && clicks < expected) {

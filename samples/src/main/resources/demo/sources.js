@@ -9,7 +9,7 @@ const SILENT_AFTER_MILLIS = 1500;
 export let launcher = null;
 export let isLauncherLost = false;
 /** Only the launcher's own page may use the controls. */
-export const hasControls = () => Boolean(launcher) && launcherUrl.origin === location.origin;
+export const hasControls = () => Boolean(launcher) && !isLauncherLost && launcherUrl.origin === location.origin;
 
 const readings = new Map(); // The latest { origin, at, state, membership, ring } from each origin that is polled.
 
@@ -53,10 +53,15 @@ export async function post(url, options) {
   const response = await fetch(url, { ...options, method: "POST", signal: AbortSignal.timeout(2 * TIMEOUT_MILLIS) }).catch(() => null);
   if (!response?.ok) {
     const problem = await response?.json().catch(() => null);
-    throw new Error(problem?.detail ?? "There was no reply. The request may or may not have been handled.");
+    const message = problem?.detail ?? "There was no reply. The request may or may not have been handled.";
+    throw Object.assign(new Error(message), { status: response?.status });
   }
 }
 
+/** Describes the state on which it depends whether the launcher refuses a control. */
+export const describeLauncher = () => [launcher?.tour === null, launcher?.nodes.map(({ name, state, cutOff }) => [name, state, cutOff])].join();
+
+/** Uses a control. If the launcher refuses it, the error has the launcher's state as `refusedIn`. */
 export async function control(path) {
   // A stopping node rejects polls, so they wait until the launcher reports its new state.
   const stops = path.startsWith("stop/") ? 1 : 0;
@@ -64,6 +69,9 @@ export async function control(path) {
   try {
     await post(`/control/${path}`, { keepalive: true }); // A page that is closing can still end its tour.
     await refreshLauncher().catch(() => {});
+  } catch (failure) {
+    await refreshLauncher().catch(() => {});
+    throw Object.assign(failure, failure.status === 409 && { refusedIn: describeLauncher() });
   } finally {
     pendingStops -= stops;
   }

@@ -14,22 +14,20 @@ export const TAKEN_OVER = "taken over";
 
 /**
  * Plays the tour until it ends or `signal` is aborted. `current` returns the latest model, with the panels' results.
+ * `showCaption` gets { panel, sentence, step, steps, waiting }, which the launcher also passes on to other windows.
  * The launcher admits one tour at a time, and restores three healthy nodes when it begins and when it ends.
  */
-export async function playTour(current, narrate, showProgress, signal) {
+export async function playTour(current, showCaption, signal) {
   const id = Math.random().toString(36).slice(2);
   const press = (path) => control(`${path}?tour=${id}`);
   // If this request is lost, the launcher ends the tour when the renewals stop.
   const end = () => signal.reason === TAKEN_OVER || press("tour/end").catch(() => {});
   signal.addEventListener("abort", end); // A page that is closing never reaches the `finally` below.
-  const steps = launcher.canCut ? STEPS_WITH_PARTITION : STEPS_WITHOUT_PARTITION;
-  let step = 0;
-  const showWaiting = (waiting) => showProgress({ step, steps, waiting });
+  let caption = { step: 0, steps: launcher.canCut ? STEPS_WITH_PARTITION : STEPS_WITHOUT_PARTITION };
+  const showWaiting = (waiting) => showCaption((caption = { ...caption, waiting }));
   const say = (panel, sentence) => {
     signal.throwIfAborted();
-    step++;
-    showWaiting("");
-    narrate(panel, sentence);
+    showCaption((caption = { ...caption, panel, sentence, step: caption.step + 1, waiting: "" }));
   };
   const sleep = async (millis) => {
     // Counting the timers would outlast the tour's lease in a hidden tab, where each takes a second.
@@ -37,7 +35,7 @@ export async function playTour(current, narrate, showProgress, signal) {
       await new Promise((resolve) => setTimeout(resolve, CHECK_MILLIS));
       signal.throwIfAborted();
     }
-    await post(`/control/tour/renew?tour=${id}`);
+    await post(`/control/tour/renew?tour=${id}`, { body: JSON.stringify(caption) });
   };
   /** Waits for a condition, and for at least `minMillis`, so that the visitor can read the step. */
   const until = async (goal, condition, minMillis = 0) => {

@@ -1,10 +1,9 @@
 // The Visits panel: the live counter, the node that runs it, and the launcher's tally of the bots' clicks.
-import { keepPolling, post, sleep } from "./sources.js";
+import { isLauncherLost, keepPolling, post, sleep } from "./sources.js";
 
 const RETRY_MILLIS = 250;
-const GIVE_UP_MILLIS = 60000;
 
-const waitingKeys = []; // The idempotency keys of the visitor's unconfirmed clicks, oldest first.
+const waitingKeys = loadWaitingKeys(); // The idempotency keys of the visitor's unconfirmed clicks, oldest first.
 let servingOrigin = null;
 let highestTotal = 0;
 let lastOwner = "";
@@ -24,7 +23,9 @@ export function showVisits({ nodes, observers }, launcher) {
     setText("visits", formatNumber(highestTotal));
   }
   servingOrigin = owner && serving.reading.origin;
-  setText("visits-waiting", waitingKeys.length && !owner ? `${formatCount(waitingKeys.length, "click")} of yours will count when Visits is back.` : "");
+  const fate = isLauncherLost ? "got no confirmation" : "will count when Visits is back";
+  setText("visits-waiting", waitingKeys.length && !owner ? `${formatCount(waitingKeys.length, "click")} of yours ${fate}.` : "");
+  element("add-visit").disabled = isLauncherLost && !serving;
   if (owner && owner.name !== lastOwner) {
     setText("visits-move", lastOwner && `moved from ${lastOwner}`);
     lastOwner = owner.name;
@@ -36,23 +37,40 @@ export function showVisits({ nodes, observers }, launcher) {
   return owner?.name ?? "";
 }
 
-export async function addVisit() {
-  if (waitingKeys.push(crypto.getRandomValues(new Uint32Array(4)).join("-")) === 1) {
-    await keepPolling(sendWaitingClicks);
+export function addVisit() {
+  waitingKeys.push(crypto.getRandomValues(new Uint32Array(4)).join("-"));
+  saveWaitingKeys();
+  if (waitingKeys.length === 1) {
+    keepPolling(sendWaitingClicks);
   }
 }
 
 /** Repeats each click with its key, through any node, so it counts once. One at a time leaves connections for polls. */
 async function sendWaitingClicks() {
-  let deadline = Date.now() + GIVE_UP_MILLIS;
   while (waitingKeys.length) {
     if (servingOrigin && (await post(`${servingOrigin}/api/visits?key=${waitingKeys[0]}`).then(() => true, () => false))) {
       waitingKeys.shift();
-      deadline = Date.now() + GIVE_UP_MILLIS;
-    } else if (Date.now() < deadline) {
-      await sleep(RETRY_MILLIS);
+      saveWaitingKeys();
     } else {
-      throw new Error(`Visits was unavailable for a minute, and has not confirmed ${formatCount(waitingKeys.splice(0).length, "click")} of yours.`);
+      await sleep(RETRY_MILLIS);
     }
   }
 }
+
+function saveWaitingKeys() {
+  try {
+    sessionStorage.setItem("clicks", JSON.stringify(waitingKeys));
+  } catch {
+    // Without storage, the clicks last only until a reload.
+  }
+}
+
+function loadWaitingKeys() {
+  try {
+    return JSON.parse(sessionStorage.getItem("clicks")) ?? [];
+  } catch {
+    return [];
+  }
+}
+
+keepPolling(sendWaitingClicks);

@@ -97,7 +97,12 @@ class DemoBrowserIT {
     void the_copies_diverge_in_a_partition_and_merge_when_it_heals() throws Exception {
         press("Cut off n3");
         assertThat(page.locator(".picture .cut path")).hasCount(1);
-        for (String write : List.of("+1 on n1", "+1 on n3", "+1 on n3", "apple on n1", "plum on n3", "snow on n3")) {
+        press("+1 on n1");
+        press("+1 on n3");
+        assertThat(page.locator("#replicas .count")).hasText(new String[] {"1", "1", "1"});
+        assertThat(page.locator("#merge")).containsText("The copies differ: the counters have the same total");
+        assertThat(page.locator("#replicas .differs .count")).hasCount(3);
+        for (String write : List.of("+1 on n3", "apple on n1", "plum on n3", "snow on n3")) {
             press(write);
         }
 
@@ -214,6 +219,9 @@ class DemoBrowserIT {
         assertThat(button("Play the tour")).isVisible();
         assertThat(page.locator("#failure")).isEmpty();
         assertThat(CHROMIUM.complaints()).isEmpty();
+
+        press("Add a visit");
+        assertThat(page.locator("#narration")).containsText("Kill or cut off a node");
     }
 
     /** Waits until these nodes are up and share the ring equally, and the page shows what the first of them reports. */

@@ -117,6 +117,44 @@ class DemoConsistencyBrowserIT {
     }
 
     @Test
+    void other_windows_show_the_tour_until_it_ends() {
+        playUntilStep(1);
+        List<Page> others = List.of(
+                open(demo.page()),
+                open(URI.create(page.locator("#another-window").getAttribute("href"))));
+
+        for (Page other : others) {
+            other.waitForCondition(
+                    () -> other.locator("#step").isVisible() && storyOf(other).equals(storyOf(page)));
+            assertThat(other.locator("section.toured")).hasCount(1);
+        }
+        press("Stop the tour");
+
+        for (Page other : others) {
+            assertThat(other.locator("#tour-status")).isHidden();
+            assertThat(other.locator("#narration")).containsText(Pattern.compile("[Kk]ill or cut off"));
+        }
+    }
+
+    private static List<String> storyOf(Page window) {
+        return window.locator("#narration, #step").allTextContents();
+    }
+
+    @Test
+    void a_refusal_is_shown_until_its_cause_is_gone() {
+        killAllNodes();
+        page.clock().setFixedTime(System.currentTimeMillis()); // Otherwise the refusal would also expire.
+        press("Add a node");
+        assertThat(status("n1")).hasText("starting");
+
+        press("Add a node");
+
+        assertThat(page.locator("#failure")).hasText("Wait until n1 has formed the cluster");
+        assertThat(status("n1")).hasText("up");
+        assertThat(page.locator("#failure")).isEmpty();
+    }
+
+    @Test
     void a_node_that_fails_to_start_stops_the_tour_with_a_reason_that_fits_a_phone() {
         page.setViewportSize(320, 640);
         demo.nodeFlags.add(INVALID_FLAG);
@@ -194,6 +232,23 @@ class DemoConsistencyBrowserIT {
         assertThat(page.locator("#visits")).hasText("" + (before + 1));
         assertThat(page.locator("#visits-waiting")).isEmpty();
         assertThat(page.locator("#failure")).isEmpty();
+    }
+
+    @Test
+    void clicks_that_wait_for_visits_outlast_a_reload() throws Exception {
+        long before = storedVisits();
+        String owner = visitsOwner().name();
+        press("Pause " + owner);
+        assertThat(page.locator("#visits-foot")).hasText("Moving to another node…");
+        button(page, "Add a visit").click(new Locator.ClickOptions().setClickCount(3));
+        assertThat(page.locator("#visits-waiting")).hasText("3 clicks of yours will count when Visits is back.");
+
+        page.reload();
+        press("Resume " + owner);
+
+        assertThat(page.locator("#visits")).hasText("" + (before + 3));
+        awaitThreeHealthyNodes();
+        assertThat(storedVisits()).isEqualTo(before + 3);
     }
 
     @Test
@@ -359,24 +414,10 @@ class DemoConsistencyBrowserIT {
         await().atMost(PATIENCE)
                 .until(() -> !demo.cluster.network().isPartitioned()
                         && demo.cluster.liveNodes().size() == 3
-                        && demo.cluster.liveNodes().stream().allMatch(DemoConsistencyBrowserIT::reachesThreeMembers));
+                        && demo.cluster.liveNodes().stream().allMatch(demo::reachesThreeMembers));
         assertThat(page.locator("#nodes .status")).hasText(new String[] {"up", "up", "up"});
         assertThat(page.locator("#sides b")).hasText("n1, n2, and n3");
         assertThat(page.locator("#visits-foot")).hasAttribute("data-state", "settled");
-    }
-
-    private static boolean reachesThreeMembers(DemoNodeProcess node) {
-        try {
-            return node.state() == DemoNodeProcess.State.RUNNING
-                    && demo.cluster.client(node).fetchState().stream()
-                                    .flatMap(state -> state.members().stream())
-                                    .filter(member -> member.reachable()
-                                            && member.status().equals("up"))
-                                    .count()
-                            == 3;
-        } catch (InterruptedException e) {
-            throw new AssertionError(e);
-        }
     }
 
     /** Waits for the rebalance after a restart, which may move Visits. */

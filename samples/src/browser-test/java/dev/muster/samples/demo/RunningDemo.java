@@ -19,7 +19,11 @@ final class RunningDemo implements AutoCloseable {
     private final WebServer server;
 
     RunningDemo(Path folder) throws Exception {
-        cluster = new DemoCluster(folder, DemoNetwork.open(DemoNetwork.Mode.PROXY), DemoStore.FILE, () -> nodeFlags);
+        this(folder, DemoStore.FILE);
+    }
+
+    RunningDemo(Path folder, DemoStore store) throws Exception {
+        cluster = new DemoCluster(folder, DemoNetwork.open(DemoNetwork.Mode.PROXY), store, () -> nodeFlags);
         cluster.startInitialNodes();
         visitors = new SimulatedVisitors(cluster);
         controls = new DemoControls(cluster, System.out);
@@ -35,6 +39,20 @@ final class RunningDemo implements AutoCloseable {
                 .filter(node -> node.name().equals(name))
                 .findFirst()
                 .orElseThrow();
+    }
+
+    boolean reachesThreeMembers(DemoNodeProcess node) {
+        try {
+            return node.state() == DemoNodeProcess.State.RUNNING
+                    && cluster.client(node).fetchState().stream()
+                                    .flatMap(state -> state.members().stream())
+                                    .filter(member -> member.reachable()
+                                            && member.status().equals("up"))
+                                    .count()
+                            == 3;
+        } catch (InterruptedException e) {
+            throw new AssertionError(e);
+        }
     }
 
     @Override

@@ -31,7 +31,7 @@ final class ControlServer {
         CONSOLE_FILES.forEach(file -> routes.resource("/console/" + file, "dev/muster/runtime/console/" + file));
         routes.get("/control", request -> WebResponse.json(DemoState.toJson(controls.view(visitors.tally()))));
         routes.post("/control/tour/begin", guarded(request -> tour.begin(tourId(request))));
-        routes.post("/control/tour/renew", guarded(request -> tour.renew(tourId(request))));
+        routes.post("/control/tour/renew", guarded(request -> tour.narrate(tourId(request), request.body())));
         routes.post("/control/tour/end", guarded(request -> tour.end(tourId(request))));
         routes.post("/control/add", control(tour, request -> controls.addNode()));
         routes.post("/control/heal", control(tour, request -> controls.heal()));

@@ -8,6 +8,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a visitor can do to the demo's own processes and network, on the page or in the terminal. No action waits for
@@ -36,8 +37,13 @@ final class DemoControls {
     private final PrintStream out;
     private final TourLease tour = new TourLease(TourLease.TIMEOUT, this::restore);
 
-    /** The processes and the bots' clicks, which the page receives as JSON. */
-    record View(List<ProcessView> nodes, int graceSeconds, boolean canCut, VisitLedger.Tally visits) {}
+    /** The processes, the bots' clicks and the tour's caption, which the page receives as JSON. */
+    record View(
+            List<ProcessView> nodes,
+            int graceSeconds,
+            boolean canCut,
+            VisitLedger.Tally visits,
+            @Nullable String tour) {}
 
     /** One process. Its node id, cluster address and page are empty unless it has come up, and its failure is empty unless it has exited before that. */
     record ProcessView(
@@ -70,7 +76,8 @@ final class DemoControls {
                 cluster.allNodes().stream().sorted(BY_NUMBER).map(this::toView).toList(),
                 GRACE_SECONDS,
                 cluster.network().unavailableReason().isEmpty(),
-                visits);
+                visits,
+                tour.caption());
     }
 
     private ProcessView toView(DemoNodeProcess node) {

@@ -25,6 +25,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -71,6 +72,10 @@ final class DemoPages implements AutoCloseable {
     private final String name;
     private final Supplier<Optional<String>> launcherAddress;
     private final CounterHandle clicks;
+
+    /** Grows by a random number with each click. */
+    private final CounterHandle clicksChecksum;
+
     private final AtomicLong ownClicks = new AtomicLong();
     private final SetHandle<String> fruit;
     private final RegisterHandle<String> weather;
@@ -93,6 +98,7 @@ final class DemoPages implements AutoCloseable {
         this.name = name;
         this.launcherAddress = launcherAddress;
         this.clicks = node.counters().get(CLICKS);
+        this.clicksChecksum = node.counters().get("clicks-checksum");
         this.fruit = node.sets().get("fruit", Element.strings());
         this.weather = node.registers().get("weather", Element.strings());
         this.load = new BackgroundLoad(node);
@@ -191,6 +197,7 @@ final class DemoPages implements AutoCloseable {
 
     private WebResponse incrementClicks() {
         clicks.increment();
+        clicksChecksum.add(ThreadLocalRandom.current().nextInt(1, 1 << 24));
         ownClicks.incrementAndGet();
         return WebResponse.json(DemoState.toJson(new DemoState.Total(clicks.value())));
     }
@@ -209,6 +216,7 @@ final class DemoPages implements AutoCloseable {
                 node.self().node().toString(),
                 new DemoState.Visits(visits.total(), visitsOwner.name(), visits.isLive() && visitsOwner.isAvailable()),
                 clicks.value(),
+                clicksChecksum.value(),
                 ownClicks.get(),
                 fruit.values().stream().sorted().toList(),
                 weather.value().orElse(""),

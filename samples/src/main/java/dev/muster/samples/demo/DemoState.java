@@ -14,6 +14,7 @@ import java.util.Optional;
  * @param run its node id
  * @param visits the entity counter
  * @param clicks this node's copy of the replicated counter
+ * @param clicksChecksum differs between copies that contain different clicks, even if their totals are equal
  * @param ownClicks how many of them this process has accepted
  * @param fruit its copy of the replicated set, sorted
  * @param weather its copy of the replicated register, or empty
@@ -26,6 +27,7 @@ record DemoState(
         String run,
         Visits visits,
         long clicks,
+        long clicksChecksum,
         long ownClicks,
         List<String> fruit,
         String weather,

@@ -17,6 +17,7 @@ final class TourLease {
     private final Duration timeout;
     private final Runnable restoreCluster;
     private @Nullable String holder;
+    private volatile @Nullable String caption;
     private Future<?> expiry = CompletableFuture.completedFuture(true);
 
     /** A use of the {@link DemoControls}. */
@@ -34,6 +35,7 @@ final class TourLease {
             throw new IllegalStateException("Another window is playing the tour. Stop it there, or watch it here.");
         }
         holder = tour;
+        caption = "";
         renew(tour);
         restoreCluster.run();
     }
@@ -48,10 +50,23 @@ final class TourLease {
                 () -> end(tour), CompletableFuture.delayedExecutor(timeout.toMillis(), TimeUnit.MILLISECONDS));
     }
 
+    /** Renews the lease, and replaces the {@link #caption()}. */
+    synchronized void narrate(String tour, String newCaption) {
+        renew(tour);
+        caption = newCaption;
+    }
+
+    /** Returns what the playing page shows, for other windows. It is empty at first, and null while no tour plays. */
+    @Nullable
+    String caption() {
+        return caption;
+    }
+
     /** Does nothing if the tour has already ended. */
     synchronized void end(String tour) {
         if (tour.equals(holder)) {
             holder = null;
+            caption = null;
             restoreCluster.run();
         }
     }
@@ -65,6 +80,7 @@ final class TourLease {
     /** Performs a visitor's action. It ends the tour, and leaves the cluster to the visitor as it is. */
     synchronized void takeOver(Action action) throws IOException, InterruptedException {
         holder = null;
+        caption = null;
         action.perform();
     }
 }

@@ -15,6 +15,7 @@ class DemoStateTest {
             "127.0.0.1:1#a",
             new DemoState.Visits(7, "n2", true),
             3,
+            42,
             1,
             List.of("pear"),
             "sun",
