@@ -207,7 +207,7 @@ class KafkaPaymentsIT extends PostgresqlFixture {
     private long storedOffsets() {
         try {
             return admin
-                    .listConsumerGroupOffsets("wallets")
+                    .listConsumerGroupOffsets("wallets.payments")
                     .partitionsToOffsetAndMetadata()
                     .toCompletionStage()
                     .toCompletableFuture()

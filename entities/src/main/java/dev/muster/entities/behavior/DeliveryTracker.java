@@ -65,7 +65,7 @@ public final class DeliveryTracker {
     private @Nullable DeliveryState deliveryState;
     /**
      * The keyed input that is being handled: a {@link IdempotentRequest}, {@link KeyedMessage}, {@link Reminder},
-     * or {@link OutgoingMessage}.
+     * or {@link Replies}.
      */
     private @Nullable Object currentInput;
 
@@ -75,6 +75,8 @@ public final class DeliveryTracker {
     private boolean overfillsOutbox;
 
     private record IdempotentRequest(IdempotencyKey key, Class<?> request) {}
+
+    private record Replies(List<OutgoingMessage> answered) {}
 
     private record KeyedMessage(OutboxMessageKey key, Class<?> request) {}
 
@@ -133,7 +135,11 @@ public final class DeliveryTracker {
      * outbox.
      */
     public void beginReply(OutgoingMessage answered) {
-        currentInput = answered;
+        beginReplies(List.of(answered));
+    }
+
+    public void beginReplies(List<OutgoingMessage> answered) {
+        currentInput = new Replies(answered);
     }
 
     public void clearCurrentInput() {
@@ -199,8 +205,8 @@ public final class DeliveryTracker {
         List<DeliveryEntry> entries = new ArrayList<>();
         if (currentInput instanceof Reminder due) {
             entries.add(nextOccurrence(due, now));
-        } else if (currentInput instanceof OutgoingMessage message) {
-            entries.add(new MessageSettled(message.number()));
+        } else if (currentInput instanceof Replies replies) {
+            replies.answered().forEach(message -> entries.add(new MessageSettled(message.number())));
         }
         LegacyErasure overtaken = findOvertakenErasure();
         if (overtaken != null) {
@@ -287,10 +293,7 @@ public final class DeliveryTracker {
         }
         Outbox outbox = outbox();
         // Handling a reply is what frees space in the outbox, so it never counts as overfilling it.
-        if (outbox == null
-                || messages.isEmpty()
-                || currentInput instanceof OutgoingMessage
-                || outbox.hasRoomFor(messages)) {
+        if (outbox == null || messages.isEmpty() || currentInput instanceof Replies || outbox.hasRoomFor(messages)) {
             return;
         }
         overfillsOutbox = true;

@@ -592,14 +592,16 @@ public final class EntityBehavior {
         return runResponseHandler(message, handlers.findRejectionHandler(tag, message, code, reason, outcome));
     }
 
-    /** Returns the entity's handler for the rejection of a message, if it is an {@link OutboxObserver} that has one. */
-    public @Nullable Supplier<List<BehaviorOutput>> findObserverHandler(OutgoingMessage message, String reason) {
-        if (!(entity instanceof OutboxObserver observer) || message.tag().isEmpty()) {
-            return null;
-        }
-        return () -> Objects.requireNonNull(runResponseHandler(
-                message.message(),
-                () -> observer.onTaggedMessageRejected(message.tag(), message.describeReceiver(), reason)));
+    /** Returns whether the entity is an {@link OutboxObserver} that handles the rejection of a message. */
+    public boolean observesRejection(OutgoingMessage message) {
+        return entity instanceof OutboxObserver && !message.tag().isEmpty();
+    }
+
+    /** Runs the observer's handler, for at least one message that it {@linkplain #observesRejection observes}. */
+    public List<BehaviorOutput> receiveObservedRejections(List<OutboxObserver.Rejection> rejections) {
+        OutboxObserver observer = (OutboxObserver) Objects.requireNonNull(entity);
+        return Objects.requireNonNull(
+                runResponseHandler(rejections.get(0).message().message(), () -> observer.onRejections(rejections)));
     }
 
     private @Nullable List<BehaviorOutput> runResponseHandler(Object message, @Nullable Supplier<Effect<?>> handler) {

@@ -1,6 +1,8 @@
 package dev.muster.entities.behavior;
 
+import dev.muster.entities.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.sharding.Effect;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -13,6 +15,8 @@ public interface OutboxObserver {
      */
     void onOutboxChanged(int unansweredCount, long unansweredBytes, Supplier<Optional<String>> failure);
 
-    /** Handles the rejection of a message with a {@linkplain OutboxTarget#tag tag}, like an {@code onRejected} handler. */
-    Effect<Void> onTaggedMessageRejected(String tag, String receiver, String reason);
+    /** Handles rejections of messages with a {@linkplain OutboxTarget#tag tag}. Its write settles all of them. */
+    Effect<Void> onRejections(List<Rejection> rejections);
+
+    record Rejection(OutgoingMessage message, String reason) {}
 }

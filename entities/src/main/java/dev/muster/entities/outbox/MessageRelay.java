@@ -31,7 +31,9 @@ import dev.muster.sharding.RetryAfter;
 import dev.muster.sharding.UnansweredMessages;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -80,6 +82,8 @@ public final class MessageRelay implements EntityFeature {
 
     private long progressFlushNanos;
 
+    private @Nullable Rejections queuedRejections;
+
     /** An input that waits for a node lease, and needs the relay of the current instance. */
     private interface RelayInput extends FeatureInput {
         void handle(MessageRelay relay);
@@ -106,6 +110,14 @@ public final class MessageRelay implements EntityFeature {
         /** Returns whether the receiver has replied to the message or rejected it. */
         boolean isAnswer() {
             return failure == null || failure instanceof RequestRejected;
+        }
+    }
+
+    /** Collects the rejections of an observer's messages that are ahead of it in the mailbox. */
+    record Rejections(Map<Long, SendOutcome> byNumber) implements RelayInput {
+        @Override
+        public void handle(MessageRelay relay) {
+            relay.onRejections(this);
         }
     }
 
@@ -185,8 +197,27 @@ public final class MessageRelay implements EntityFeature {
             Duration sleep = progress.callAttempts().beginWait(mailbox.entityId(), message.number());
             outbox.postpone(message, mailbox.platform().nanoTime() + sleep.toNanos());
             sendPending();
+        } else if (message != null
+                && outcome.failure() instanceof RequestRejected
+                && instance.behavior().observesRejection(message)) {
+            if (queuedRejections == null) {
+                queuedRejections = new Rejections(new LinkedHashMap<>());
+                mailbox.tell(queuedRejections);
+            }
+            queuedRejections.byNumber().put(outcome.number(), outcome);
         } else if (outbox != null && message != null) {
             new ReplyTurn(instance, this, outbox, message, withoutErasedReply(outcome, message)).handle();
+            if (!mailbox.isWriting()) {
+                sendPending();
+            }
+        }
+    }
+
+    private void onRejections(Rejections rejections) {
+        queuedRejections = null;
+        Outbox outbox = tracker.outbox();
+        if (outbox != null) {
+            new RejectionsTurn(instance, this, outbox, rejections.byNumber().values()).handle();
             if (!mailbox.isWriting()) {
                 sendPending();
             }

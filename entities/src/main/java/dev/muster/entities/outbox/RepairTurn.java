@@ -2,6 +2,7 @@ package dev.muster.entities.outbox;
 
 import dev.muster.entities.behavior.BehaviorOutput;
 import dev.muster.entities.behavior.EntityBehavior;
+import dev.muster.entities.behavior.OutboxObserver.Rejection;
 import dev.muster.entities.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.entities.delivery.DeliveryEntry.Reminder;
 import dev.muster.entities.delivery.LegacyReply;
@@ -17,7 +18,6 @@ import dev.muster.entityapi.protocol.ProcessType;
 import dev.muster.sharding.RequestOutcome;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -107,9 +107,13 @@ final class RepairTurn extends Turn {
     /** Returns null if the entity has no handler for the rejection. */
     private @Nullable List<BehaviorOutput> runRejectionHandler(OutgoingMessage message) {
         EntityBehavior behavior = instance.behavior();
-        Supplier<List<BehaviorOutput>> ofObserver = behavior.findObserverHandler(message, RepairCommand.DISCARD_REASON);
-        if (ofObserver != null) {
-            return runHandler(ReplyTurn.Answer.class, message.trace(), message.context(), ofObserver);
+        if (behavior.observesRejection(message)) {
+            List<Rejection> discarded = List.of(new Rejection(message, RepairCommand.DISCARD_REASON));
+            return runHandler(
+                    ReplyTurn.Answer.class,
+                    message.trace(),
+                    message.context(),
+                    () -> behavior.receiveObservedRejections(discarded));
         } else if (!behavior.handlers().hasResponseHandlers()) {
             return null;
         }

@@ -22,7 +22,6 @@ import dev.muster.sharding.RequestRejected;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -70,12 +69,7 @@ final class ReplyTurn extends Turn {
         } else if (failure instanceof RequestRejected rejected) {
             String code = rejected.code().orElse(null);
             String reason = String.valueOf(rejected.getMessage());
-            Supplier<List<BehaviorOutput>> ofObserver = behavior.findObserverHandler(message, reason);
-            if (ofObserver != null) {
-                List<BehaviorOutput> outputs = runHandler(Answer.class, message.trace(), message.context(), ofObserver);
-                relay.tracker().beginReply(message);
-                perform(outputs);
-            } else if (behavior.entity() instanceof OutboxObserver && FailureCodec.REPLY_LOST.equals(code)) {
+            if (behavior.entity() instanceof OutboxObserver && FailureCodec.REPLY_LOST.equals(code)) {
                 // The receiver has not decided, so only an operator may give up the source's record.
                 onFailed(rejected);
             } else if (!tryRunHandler(

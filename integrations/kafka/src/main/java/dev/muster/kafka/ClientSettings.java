@@ -107,8 +107,9 @@ final class ClientSettings {
         return checked;
     }
 
-    String groupOr(String defaultGroup) {
-        return textOf("group.id").isEmpty() ? defaultGroup : textOf("group.id");
+    /** The suffix keeps a source from overwriting the offsets of the service whose settings it was given. */
+    String groupOf(String cluster, String source) {
+        return (textOf("group.id").isEmpty() ? cluster : textOf("group.id")) + "." + source;
     }
 
     Admin newAdmin() {

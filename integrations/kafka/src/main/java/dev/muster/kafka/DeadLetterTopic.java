@@ -13,6 +13,7 @@ import java.util.concurrent.Future;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.header.Headers;
 
 /** Writes dead letters to a topic. */
@@ -36,10 +37,22 @@ final class DeadLetterTopic implements DeadLetters {
 
     @Override
     public CompletionStage<?> send(DeadLetter letter) {
+        LogRecord original = letter.record();
+        ProducerRecord<byte[], byte[]> whole = new ProducerRecord<>(topic, original.keyBytes(), original.valueBytes());
+        original.headers().forEach(header -> whole.headers().add(header.name(), header.value()));
+        // No retry would help a record that is too large. Its stand-in has a key, which a compacted topic requires.
+        return write(whole, letter)
+                .exceptionallyCompose(failure -> failure instanceof RecordTooLargeException
+                        ? write(new ProducerRecord<>(topic, letter.id().getBytes(UTF_8), new byte[0]), letter)
+                        : CompletableFuture.failedFuture(failure));
+    }
+
+    private CompletableFuture<Boolean> write(ProducerRecord<byte[], byte[]> record, DeadLetter letter) {
+        addHeaders(record.headers(), letter);
         CompletableFuture<Boolean> stored = new CompletableFuture<>();
         Producer<byte[], byte[]> current = producer.get();
         try {
-            Future<?> unused = current.send(toRecord(letter), (metadata, failure) -> {
+            Future<?> unused = current.send(record, (metadata, failure) -> {
                 if (failure == null) {
                     stored.complete(true);
                 } else {
@@ -54,12 +67,9 @@ final class DeadLetterTopic implements DeadLetters {
         return stored;
     }
 
-    /** The record gets a new timestamp, because retention might delete it at once with that of the original. */
-    private ProducerRecord<byte[], byte[]> toRecord(DeadLetter letter) {
+    /** The original's timestamp is only a header, because retention might delete a record with it at once. */
+    private static void addHeaders(Headers headers, DeadLetter letter) {
         LogRecord original = letter.record();
-        ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(topic, original.keyBytes(), original.valueBytes());
-        Headers headers = record.headers();
-        original.headers().forEach(header -> headers.add(header.name(), header.value()));
         // A dead letter that was replayed and has failed again still has the headers of its first failure.
         headers.remove("muster-rejected-by");
         letter.rejectedBy().ifPresent(entity -> replace(headers, "muster-rejected-by", entity));
@@ -69,7 +79,6 @@ final class DeadLetterTopic implements DeadLetters {
         replace(headers, "muster-offset", Long.toString(original.offset()));
         replace(headers, "muster-timestamp", original.timestamp().toString());
         replace(headers, "muster-reason", letter.reason());
-        return record;
     }
 
     private static void replace(Headers headers, String name, String value) {

@@ -28,14 +28,15 @@ public final class Kafka {
 
     /**
      * Returns a topic for a source to read. Muster stores the positions itself, and copies them to a consumer group only
-     * so that Kafka's tools can show the lag. That group is {@code group.id}, or else {@code <cluster>.<source>}.
+     * so that Kafka's tools can show the lag. That group is {@code <group.id>.<source>}, and {@code group.id}
+     * defaults to the cluster's name.
      *
      * @throws IllegalStateException if {@code kafka-clients} is older than 4.1
      */
     public static PartitionedLog topic(String name, Map<?, ?> settings) {
         requireTopicName(name);
         ClientSettings clients = ClientSettings.forReading(settings);
-        return (cluster, source) -> new TopicReader(name, clients, source, clients.groupOr(cluster + "." + source));
+        return (cluster, source) -> new TopicReader(name, clients, source, clients.groupOf(cluster, source));
     }
 
     /**

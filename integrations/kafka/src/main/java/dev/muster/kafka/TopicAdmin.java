@@ -133,8 +133,9 @@ final class TopicAdmin implements AutoCloseable {
     private ListOffsetsResult listAll(TopicDescription description, OffsetSpec spec) {
         Map<TopicPartition, OffsetSpec> specs = new HashMap<>();
         description.partitions().forEach(each -> specs.put(new TopicPartition(topic, each.partition()), spec));
+        // The records behind an open transaction count as lag.
         return admin.get()
-                .listOffsets(specs, new ListOffsetsOptions(IsolationLevel.READ_COMMITTED).timeoutMs(TIMEOUT_MILLIS));
+                .listOffsets(specs, new ListOffsetsOptions(IsolationLevel.READ_UNCOMMITTED).timeoutMs(TIMEOUT_MILLIS));
     }
 
     /**

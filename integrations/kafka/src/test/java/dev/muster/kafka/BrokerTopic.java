@@ -225,7 +225,7 @@ final class BrokerTopic implements LogContract.Fixture {
         producer = newProducer(Map.of());
     }
 
-    private KafkaProducer<byte[], byte[]> newProducer(Map<String, ?> more) {
+    KafkaProducer<byte[], byte[]> newProducer(Map<String, ?> more) {
         return new KafkaProducer<>(settingsWith(more), new ByteArraySerializer(), new ByteArraySerializer());
     }
 

@@ -72,6 +72,13 @@ class ClientSettingsTest {
     }
 
     @Test
+    void a_source_never_writes_to_the_group_of_its_settings() {
+        ClientSettings settings = ClientSettings.forReading(Map.of("bootstrap.servers", SERVERS, "group.id", "old"));
+
+        assertThat(settings.groupOf("shop", "payments")).isEqualTo("old.payments");
+    }
+
+    @Test
     void the_servers_and_a_valid_name_are_required() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Kafka.topic("t", Map.of()))

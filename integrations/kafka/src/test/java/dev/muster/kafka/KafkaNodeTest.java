@@ -76,6 +76,22 @@ class KafkaNodeTest {
     }
 
     @Test
+    void a_dead_letter_that_is_too_large_for_kafka_keeps_its_origin() {
+        try (BrokerTopic topic = new BrokerTopic(1);
+                DeadLetters letters =
+                        Kafka.deadLetters(topic.name, topic.settings).open()) {
+            LogRecord large = new TestLog(1).append("ann", "x".repeat(2 << 20));
+
+            assertThat(letters.send(new DeadLetter("id", "source", large, Optional.empty(), "no")))
+                    .succeedsWithin(LogContract.PATIENCE);
+
+            ConsumerRecord<String, String> letter = topic.read(1).get(0);
+            assertThat(letter.value()).isEmpty();
+            assertThat(letter.headers().lastHeader("muster-offset").value()).isEqualTo(bytes("0"));
+        }
+    }
+
+    @Test
     void a_recreated_topic_stalls_the_source_until_an_operator_skips_the_loss() {
         try (BrokerTopic payments = new BrokerTopic(1);
                 Node node =

@@ -17,10 +17,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Future;
 import javax.management.JMException;
 import javax.management.ObjectName;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -92,6 +95,21 @@ class TopicReaderTest {
         awaitTrue(() -> topic.offsetsOf("cluster.source").containsKey(topic.partition(0)));
         assertThat(topic.offsetsOf("cluster.source").get(topic.partition(0)).offset())
                 .isEqualTo(1);
+    }
+
+    @Test
+    void the_records_behind_an_open_transaction_count_as_lag() {
+        String start = earliest("0");
+        try (KafkaProducer<byte[], byte[]> open = topic.newProducer(Map.of("transactional.id", topic.name))) {
+            open.initTransactions();
+            open.beginTransaction();
+            Future<?> unused = open.send(new ProducerRecord<>(topic.name, 0, null, new byte[1]));
+            open.flush();
+            topic.append(0, "key", "behind");
+
+            assertThat(join(reader.lag("0", start))).isEqualTo(2);
+            open.abortTransaction();
+        }
     }
 
     @Test

@@ -24,6 +24,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -57,6 +58,8 @@ final class AttachedSource implements AutoCloseable {
     private volatile List<String> known = List.of();
 
     private volatile Optional<String> discoveryFailure = Optional.empty();
+    private volatile Optional<String> letterFailure = Optional.empty();
+    private final AtomicBoolean isRetryingLetter = new AtomicBoolean();
     private volatile boolean isClosed;
 
     /** What sources need from a real or a simulated node. */
@@ -171,15 +174,11 @@ final class AttachedSource implements AutoCloseable {
             return CompletableFuture.completedFuture(null);
         }
         return entity().ask(new SourceEntity.Describe())
-                // These queries also start the partitions, which a cluster may not have remembered through a full stop.
-                .thenCompose(description ->
-                        forAll(description.partitions(), name -> entityOf(name).ask(new SourcePartition.GetStatus())))
-                .thenCompose(statuses -> addMissing(listed, statuses))
+                .thenCompose(description -> addMissing(listed, description.partitions()))
                 .thenAccept(stored -> known = stored.containsAll(listed) ? listed : List.of());
     }
 
-    private CompletionStage<List<String>> addMissing(List<String> listed, List<PartitionStatus> statuses) {
-        List<String> stored = statuses.stream().map(PartitionStatus::partition).toList();
+    private CompletionStage<List<String>> addMissing(List<String> listed, List<String> stored) {
         List<String> missing =
                 listed.stream().filter(name -> !stored.contains(name)).toList();
         if (missing.isEmpty()) {
@@ -187,15 +186,18 @@ final class AttachedSource implements AutoCloseable {
         }
         CompletionStage<List<Place>> places = stored.isEmpty()
                 ? resolve(missing, definition.log().start())
-                : requireSameLog(statuses).thenCompose(same -> resolve(missing, Start.Boundary.ORIGIN));
+                : requireSameLog(stored).thenCompose(same -> resolve(missing, Start.Boundary.ORIGIN));
         return places.thenCompose(resolved -> entity().ask(new SourceEntity.Add(stored.size(), resolved)));
     }
 
     /** The further partitions of a replaced log are not new, and may have copies of records that have taken effect. */
-    private CompletionStage<Void> requireSameLog(List<PartitionStatus> statuses) {
+    private CompletionStage<Void> requireSameLog(List<String> stored) {
         return forAll(
-                        statuses,
-                        status -> lag(status.partition(), status.position()).handle((lag, failure) -> failure == null))
+                        stored,
+                        name -> entityOf(name)
+                                .ask(new SourcePartition.GetStatus())
+                                .thenCompose(status -> lag(name, status.position()))
+                                .handle((lag, failure) -> failure == null))
                 .thenAccept(isValid -> {
                     if (!isValid.contains(true)) {
                         throw new IllegalStateException("the log has more partitions, but confirms none of the stored"
@@ -226,14 +228,31 @@ final class AttachedSource implements AutoCloseable {
                 RecordText.decode(partition, call.record()),
                 Optional.of(call.rejectedBy()).filter(receiver -> !receiver.isEmpty()),
                 call.reason());
-        CompletableFuture<Optional<Throwable>> failure = host.platform().newFuture();
-        Object unused = call(() -> target.send(letter).thenApply(result -> true))
-                .whenComplete((sent, thrown) -> failure.complete(Optional.ofNullable(thrown)));
-        if (failure.get().isPresent()) { // A RequestRejected would end the call, and lose the letter.
-            throw new IllegalStateException(
-                    "the dead letters have failed: " + describe(failure.get().get()));
+        // After a failure, one letter at a time may try, because all sources share the threads that letters block.
+        Optional<String> failure = letterFailure;
+        if (failure.isEmpty()) {
+            failure = trySend(target, letter);
+        } else if (isRetryingLetter.compareAndSet(false, true)) {
+            try {
+                failure = trySend(target, letter);
+            } finally {
+                isRetryingLetter.set(false);
+            }
+        }
+        if (failure.isPresent()) { // A RequestRejected would end the call, and lose the letter.
+            throw new IllegalStateException("the dead letters have failed: " + failure.get());
         }
         deadLetterCount.increment();
+    }
+
+    private Optional<String> trySend(DeadLetters target, DeadLetter letter)
+            throws InterruptedException, ExecutionException {
+        CompletableFuture<Optional<Throwable>> thrown = host.platform().newFuture();
+        Object unused = call(() -> target.send(letter).thenApply(result -> true))
+                .whenComplete((sent, cause) -> thrown.complete(Optional.ofNullable(cause)));
+        Optional<String> failure = thrown.get().map(AttachedSource::describe);
+        letterFailure = failure;
+        return failure;
     }
 
     /** Turns what an adapter throws into a failed stage. */

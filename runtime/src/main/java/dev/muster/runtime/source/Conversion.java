@@ -1,6 +1,7 @@
 package dev.muster.runtime.source;
 
 import dev.muster.entities.foundation.threads.Platform;
+import dev.muster.entityapi.codec.ReleaseMismatchException;
 import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.wire.Unicode;
 import dev.muster.runtime.consumer.CollectingSender;
@@ -132,7 +133,10 @@ final class Conversion {
                 : new SourcePartition.Stall(
                         "the function fails for offset " + rest.get(0).offset() + ": "
                                 + AttachedSource.describe(failure),
-                        rest.get(0).nextPosition(),
+                        // The end of a rollout resolves a mismatch, so that record must not be skipped.
+                        failure instanceof ReleaseMismatchException
+                                ? null
+                                : rest.get(0).nextPosition(),
                         failure);
         result.complete(
                 new ConvertedBatch(done, position, new LogBatch(rest, batch.nextPosition(), batch.lag()), stall));

@@ -11,6 +11,7 @@ import dev.muster.sharding.Request;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.Wire;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -198,11 +199,13 @@ public final class SourcePartition extends DurableEntity<SourcePartition, Source
 
     private void read() {
         await(requireSource().read(partition(), committed.position()), batch -> {
-            lag = Optional.of(batch.lag() + batch.records().size());
             if (batch.records().isEmpty() && batch.nextPosition().equals(committed.position())) {
+                // An idle read cannot see the records that wait behind an open transaction.
+                lag = lag.or(() -> Optional.of(batch.lag()));
                 clearStall();
                 read();
             } else {
+                lag = Optional.of(batch.lag() + batch.records().size());
                 convert(batch);
             }
             return done();
@@ -321,15 +324,18 @@ public final class SourcePartition extends DurableEntity<SourcePartition, Source
     }
 
     @Override
-    public Effect<Void> onTaggedMessageRejected(String tag, String receiver, String reason) {
-        return addDeadLetter(save(state()), tag, receiver, reason).thenDone();
+    public Effect<Void> onRejections(List<Rejection> rejections) {
+        Persisted<State> write = save(state());
+        rejections.forEach(each ->
+                addDeadLetter(write, each.message().tag(), each.message().describeReceiver(), each.reason()));
+        return write.thenDone();
     }
 
-    private Persisted<State> addDeadLetter(Persisted<State> write, String record, String rejectedBy, String reason) {
+    private void addDeadLetter(Persisted<State> write, String record, String rejectedBy, String reason) {
         try {
-            return write.thenCall(new SendDeadLetter(record, rejectedBy, reason));
+            write.thenCall(new SendDeadLetter(record, rejectedBy, reason));
         } catch (UnserializableMessage tooLarge) {
-            return write.thenCall(new SendDeadLetter(RecordText.withoutContents(record), rejectedBy, reason));
+            write.thenCall(new SendDeadLetter(RecordText.withoutContents(record), rejectedBy, reason));
         }
     }
 

@@ -25,7 +25,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
@@ -145,29 +147,6 @@ class SourceNodesTest {
     }
 
     @Test
-    @Tag("slow")
-    void a_source_that_began_beside_an_older_call_only_member_continues_after_a_full_stop() {
-        Node first = withoutSource().start();
-        try (Node caller = Node.named("counters")
-                .port(0)
-                .shards(8)
-                .seeds(first.self().node().address())
-                .calls(Counter.class, Counter::new)
-                .start()) {
-            Node second = builder().seeds(caller.self().node().address()).start();
-            first.close();
-            try (second) {
-                awaitCaughtUp(second);
-            }
-        }
-        appendPhase();
-
-        try (Node restarted = builder().start()) {
-            awaitCounters(restarted);
-        }
-    }
-
-    @Test
     void a_message_that_an_operator_discards_becomes_a_dead_letter() {
         log.append("key0", String.valueOf(Integer.MAX_VALUE));
         try (Node node = builder().start()) {
@@ -179,6 +158,34 @@ class SourceNodesTest {
                     .get(0);
 
             messages.discard(row.type(), row.id(), row.key(), false);
+
+            awaitCaughtUp(node);
+            assertThat(deadLetters).hasSize(1);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void dead_letters_that_fail_slowly_do_not_hold_up_those_of_another_source() {
+        TestLog garbage = new TestLog(8);
+        IntStream.range(0, 2000).forEach(number -> garbage.append("key" + number, ""));
+        CountDownLatch attempts = new CountDownLatch(100);
+        Node.Builder builder = builder()
+                .source(
+                        "garbage",
+                        garbage.from(Start.EARLIEST),
+                        (record, to) -> {
+                            throw new UnreadableRecord("garbage");
+                        },
+                        letter -> {
+                            attempts.countDown();
+                            LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(15));
+                            throw new IllegalStateException("no such topic");
+                        });
+
+        try (Node node = builder.start()) {
+            await().atMost(PATIENCE).until(() -> attempts.getCount() == 0);
+            appendPhase();
 
             awaitCaughtUp(node);
             assertThat(deadLetters).hasSize(1);

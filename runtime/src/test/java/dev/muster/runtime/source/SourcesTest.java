@@ -264,6 +264,19 @@ class SourcesTest {
     }
 
     @Test
+    void rejections_that_arrive_together_each_become_one_dead_letter() {
+        IntStream.range(0, 600).forEach(number -> log.append("w" + number % 200, number % 3 == 0 ? "1" : "rejected"));
+        app = ApplicationKit.of(wallets().source("payments", log.from(Start.EARLIEST), Wallet::route, deadLetters), 1);
+
+        app.settle();
+
+        assertThat(letters.stream().map(letter -> letter.record().offset()))
+                .hasSize(400)
+                .doesNotHaveDuplicates()
+                .noneMatch(offset -> offset % 3 == 0);
+    }
+
+    @Test
     void a_dead_letter_that_is_too_large_keeps_its_offset() {
         append("unreadable" + "x".repeat(5 << 20));
         app = ApplicationKit.of(wallets().source("payments", log.from(Start.EARLIEST), Wallet::route, deadLetters), 1);
