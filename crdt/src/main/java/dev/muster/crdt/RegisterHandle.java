@@ -29,7 +29,7 @@ public interface RegisterHandle<T> extends Replicated<Optional<T>>, Deletable {
      *
      * @param initial the function's argument if the register has no value
      * @param function runs on the calling thread, and must have no side effects, because it runs again if the value changes
-     *     meanwhile. In an entity's handler, it also runs again when the handler's write has committed
+     *     meanwhile. It takes effect at once, so an entity's handler that stores something must call it in {@code thenRun}
      * @throws TooLarge if the encoded result exceeds 64 KiB, in which case the register is unchanged
      * @throws IllegalStateException if the {@link Element} cannot decode a value that another node wrote
      */

@@ -9,7 +9,6 @@ import dev.muster.crdt.causal.Shard;
 import dev.muster.crdt.keyspace.CoalescingNotifier;
 import dev.muster.crdt.keyspace.CrdtStore;
 import dev.muster.crdt.replication.Handles;
-import dev.muster.membership.threads.HeldEffects;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -116,23 +115,6 @@ class StoreBackedValuesTest {
 
         assertThat(arguments).containsExactly("initial", "other");
         assertThat(register.value()).contains("other!");
-    }
-
-    @Test
-    void the_held_update_of_a_handler_applies_to_the_value_at_its_commit() {
-        RegisterHandle<Long> register = values.registers().get("sum", Element.longs());
-        HeldEffects handler = new HeldEffects(true, call -> {});
-        HeldEffects.Source outer = HeldEffects.replaceSource(creates -> handler);
-        try {
-            register.update(0L, sum -> sum + 1);
-        } finally {
-            HeldEffects.replaceSource(outer);
-        }
-
-        register.update(0L, sum -> sum + 10);
-        handler.run();
-
-        assertThat(register.value()).contains(11L);
     }
 
     @Test

@@ -264,9 +264,7 @@ public final class CrdtStore implements Keyspace {
     public void readAndUpdate(Key key, Function<Shard, Function<Shard, Delta>> planner) {
         HeldWrites held = holdingWrites();
         if (held != null) {
-            held.preview(key.shard(), planner.apply(held.shard(key.shard())));
-            held.hold(() -> readAndUpdate(key, planner));
-            return;
+            held.release("update()"); // After the commit, the planner would see another state of its entity.
         }
         boolean[] isUnchanged = {false};
         while (!isUnchanged[0]) {

@@ -12,12 +12,15 @@ import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EntityFailed;
 import dev.muster.sharding.EntityKit;
 import dev.muster.sharding.Request;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** Tests {@link RegisterHandle#update} in handlers, where it is held until the commit. */
+/** Tests {@link RegisterHandle#update} in handlers, where it takes effect at once. */
 class RegisterUpdateTest {
     static final class Adder extends DurableEntity<Adder, Integer> {
-        record AddTwice(boolean fails) implements Request<Adder, Long> {}
+        record AddTwice() implements Request<Adder, Long> {}
+
+        record AddAndSave(boolean isInThenRun) implements Request<Adder, Void> {}
 
         record Read() implements Request<Adder, Long> {}
 
@@ -28,11 +31,15 @@ class RegisterUpdateTest {
             on(AddTwice.class, add -> {
                 sum().update(0L, sum -> sum + 1);
                 sum().update(0L, sum -> sum + 1);
-                long seen = sum().value().orElseThrow();
-                if (add.fails()) {
-                    throw new IllegalStateException("broken");
+                return reply(sum().value().orElseThrow());
+            });
+            on(AddAndSave.class, add -> {
+                if (add.isInThenRun()) {
+                    return save(5).thenRun(saved -> sum().update(0L, sum -> sum + saved))
+                            .thenDone();
                 }
-                return save(state() + 1).thenReply(saved -> seen);
+                sum().update(0L, sum -> sum + state());
+                return save(5).thenDone();
             });
             on(Read.class, read -> reply(sum().value().orElse(0L)));
         }
@@ -50,17 +57,22 @@ class RegisterUpdateTest {
     void a_handler_reads_its_own_updates_and_each_counts_once() {
         EntityKit<Adder> kit = EntityKit.of(Adder::new, "a");
 
-        assertThat(kit.ask(new Adder.AddTwice(false)).reply()).isEqualTo(2);
+        assertThat(kit.ask(new Adder.AddTwice()).reply()).isEqualTo(2);
         assertThat(kit.ask(new Adder.Read()).reply()).isEqualTo(2);
     }
 
     @Test
-    void the_updates_of_a_handler_that_throws_have_no_effect() {
+    void a_handler_that_stores_must_update_in_then_run() {
         try (ApplicationKit app = start()) {
-            assertThatThrownBy(() -> app.entity(Adder.class, "a").await(new Adder.AddTwice(true)))
-                    .isInstanceOf(EntityFailed.class);
+            var adder = app.entity(Adder.class, "a");
+            assertThatThrownBy(() -> adder.await(new Adder.AddAndSave(false)))
+                    .isInstanceOf(EntityFailed.class)
+                    .hasMessageContaining("thenRun");
 
-            assertThat(app.entity(Adder.class, "a").await(new Adder.Read())).isZero();
+            app.advance(Duration.ofMinutes(1));
+            adder.await(new Adder.AddAndSave(true));
+
+            assertThat(adder.await(new Adder.Read())).isEqualTo(5);
         }
     }
 }
