@@ -21,10 +21,11 @@ public interface RegisterHandle<T> extends Replicated<Optional<T>>, Deletable {
 
     /**
      * Replaces the value with a function of it, atomically on this node: no write that this node makes or receives in the
-     * meantime is overwritten unseen. Concurrent writes on other nodes still conflict, and the last one wins.
+     * meantime is overwritten unseen. Concurrent writes on other nodes still conflict, and the last one wins, so use
+     * it for a key that only one node writes.
      *
      * <pre>{@code
-     * node.registers().get("highest-bid", Element.longs()).update(0L, highest -> Math.max(highest, bid));
+     * node.registers().get("peak:" + node.id(), Element.longs()).update(0L, peak -> Math.max(peak, load));
      * }</pre>
      *
      * @param initial the function's argument if the register has no value

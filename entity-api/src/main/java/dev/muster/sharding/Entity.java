@@ -369,7 +369,7 @@ public abstract class Entity<E extends Entity<E>> {
      * with {@link RequestForgotten} instead of starting the work again.
      *
      * <p>This is a {@linkplain Waiting deferred reply} that a {@linkplain #pipe pipe} completes, so the limits of both
-     * apply. Give the stage a timeout.
+     * apply. Give the stage a timeout. Work that must be retried, such as that of an outbox message, needs a stored call.
      *
      * @param stage the operation, such as an HTTP call or an ask to another entity. Its callbacks run on other threads, so
      *     they must not use the entity's state or fields

@@ -250,9 +250,13 @@ final class AttachedSource implements AutoCloseable {
         CompletableFuture<Optional<Throwable>> thrown = host.platform().newFuture();
         Object unused = call(() -> target.send(letter).thenApply(result -> true))
                 .whenComplete((sent, cause) -> thrown.complete(Optional.ofNullable(cause)));
-        Optional<String> failure = thrown.get().map(AttachedSource::describe);
-        letterFailure = failure;
-        return failure;
+        Optional<String> failure = Optional.of("a letter was not stored in time"); // If the call's timeout interrupts.
+        try {
+            failure = thrown.get().map(AttachedSource::describe);
+            return failure;
+        } finally {
+            letterFailure = failure;
+        }
     }
 
     /** Turns what an adapter throws into a failed stage. */
