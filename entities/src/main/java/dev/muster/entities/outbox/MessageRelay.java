@@ -15,7 +15,6 @@ import dev.muster.entities.entity.EntityInstance;
 import dev.muster.entities.entity.EntityMailbox;
 import dev.muster.entities.entity.EntityTypeContext;
 import dev.muster.entities.entity.FeatureInput;
-import dev.muster.entities.entity.RequestRejector;
 import dev.muster.entities.entity.StoredWork;
 import dev.muster.entities.foundation.request.EntityName;
 import dev.muster.entities.foundation.request.FailureCodec;
@@ -451,12 +450,11 @@ public final class MessageRelay implements EntityFeature {
                     message, mailbox.platform().nanoTime() + retryAfter.delay().toNanos());
         }
         if (failures == FAILURES_BEFORE_WARNING && !isCausedByStore) {
-            LOG.warn(
-                    "Failed to deliver [{}] from {} to {}, or to handle the reply; retrying with " + "backoff: [{}]",
-                    message.message().name(),
-                    self(),
-                    message.describeReceiver(),
-                    RequestRejector.describeFailure(failure));
+            mailbox.logFailureBriefly(
+                    LOG,
+                    "has failed to deliver [" + message.message().name() + "] to " + message.describeReceiver()
+                            + ", or to handle the reply; retrying with backoff",
+                    failure);
         }
     }
 }
