@@ -368,6 +368,8 @@ public abstract class Entity<E extends Entity<E>> {
      * if the entity stops first: a plain ask fails with {@link EntityFailed}, and a request with an idempotency key fails
      * with {@link RequestForgotten} instead of starting the work again.
      *
+     * <p>A rejection tells the caller that nothing has changed, so use a workflow for an operation that makes several changes.
+     *
      * <p>This is a {@linkplain Waiting deferred reply} that a {@linkplain #pipe pipe} completes, so the limits of both
      * apply. Give the stage a timeout. Work that must be retried, such as that of an outbox message, needs a stored call.
      *
