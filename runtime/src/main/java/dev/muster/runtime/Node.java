@@ -1264,8 +1264,8 @@ public final class Node implements ReplicatedData, AutoCloseable {
          * .settings(Map.of("muster.moves-at-once", 40))
          * }</pre>
          *
-         * <p>The start fails if a key under {@code muster} does not exist. A Pekko key takes effect only if neither
-         * Muster nor {@code application.conf} sets it, and the node logs a warning otherwise.
+         * <p>The start fails if a key under {@code muster} does not exist. These settings override
+         * {@code application.conf}, also for Pekko's keys. The node reports a Pekko key that it has to set itself.
          *
          * @param settings values by full key; each is a string, number, Boolean or duration, or a list of them
          */

@@ -211,13 +211,8 @@ public final class IneffectiveSettings {
         for (String key : keys) {
             String musterKey = MUSTER_KEY_BY_PEKKO_KEY.get(key);
             String start = "The setting " + key + " has no effect, because ";
-            if (musterKey == null && !NodeConfig.isFixed(effective.getValue(key))) {
-                if (isOverridden(builder, effective, key) && !isAppendedTo(builder, effective, key)) {
-                    findings.warn(
-                            start
-                                    + "the node and application.conf take precedence over the builder; move it to application.conf");
-                }
-            } else if (isOverridden(builder, effective, key) || isOverridden(configured, effective, key)) {
+            boolean isSetByNode = musterKey != null || NodeConfig.isFixed(effective.getValue(key));
+            if (isSetByNode && (isOverridden(builder, effective, key) || isOverridden(configured, effective, key))) {
                 String text =
                         start + "the node overrides it; " + (musterKey == null ? "remove it" : "set " + musterKey);
                 if (musterKey == null || ADDRESS_KEY.matcher(key).matches()) {
@@ -231,12 +226,6 @@ public final class IneffectiveSettings {
 
     private static boolean isOverridden(Config source, Config effective, String key) {
         return source.hasPath(key) && !valueAsString(source, key).equals(valueAsString(effective, key));
-    }
-
-    private static boolean isAppendedTo(Config source, Config effective, String key) {
-        return source.getAnyRef(key) instanceof List<?> given
-                && effective.getAnyRef(key) instanceof List<?> result
-                && result.containsAll(given);
     }
 
     private static String valueAsString(Config config, String key) {

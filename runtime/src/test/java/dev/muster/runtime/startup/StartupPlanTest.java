@@ -166,7 +166,7 @@ class StartupPlanTest {
     }
 
     @Test
-    void warns_of_a_pekko_setting_of_the_builder_only_if_it_is_overridden() {
+    void a_pekko_setting_of_the_builder_overrides_the_profile() {
         Map<String, Object> settings = Map.of(
                 "muster.cluster-name",
                 "demo",
@@ -182,10 +182,8 @@ class StartupPlanTest {
         IneffectiveSettings.checkPekkoSettings(
                 ConfigFactory.parseMap(settings), ConfigFactory.empty(), effective, findings);
 
-        assertThat(findings.warnings())
-                .singleElement()
-                .asString()
-                .contains("pekko.cluster.gossip-interval", "move it to application.conf");
+        assertThat(effective.getString("pekko.cluster.gossip-interval")).isEqualTo("5 s");
+        assertThat(findings.warnings()).isEmpty();
     }
 
     @Test
