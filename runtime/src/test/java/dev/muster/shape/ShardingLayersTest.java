@@ -110,7 +110,7 @@ class ShardingLayersTest {
             runtime.schedule:       core.delivery.Recurrence api.codec foundation.request sharding.testkit.simulation
             runtime.schedule:       core.behavior.OutboxController api.protocol api.spi.WorkflowStart
             runtime.source:         core.behavior.OutboxController core.behavior.OutboxObserver
-            runtime.source:         sharding.testkit.simulation
+            runtime.source:         sharding.testkit.simulation api.codec.ReleaseMismatchException
             runtime.startup:        sharding.pekko.PekkoVersionCheck
             runtime.store:          core.journal
             runtime.view:           sharding.testkit.simulation api.protocol.ShardingStats

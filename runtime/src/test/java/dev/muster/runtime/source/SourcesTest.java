@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.muster.entityapi.codec.ReleaseMismatchException;
 import dev.muster.runtime.ApplicationKit;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.consumer.Sender;
@@ -137,6 +138,19 @@ class SourcesTest {
 
         assertThat(whileBlocked.get(0).stall().orElseThrow()).contains("offset 1", "not returned within a minute");
         assertThat(paid("ann")).containsExactly("1", "slow", "2");
+    }
+
+    @Test
+    void a_record_that_waits_for_a_rollout_cannot_be_skipped() {
+        append("1");
+        start(Start.EARLIEST, (record, to) -> {
+            throw new ReleaseMismatchException("an old node cannot read it");
+        });
+
+        PartitionStatus status = statusAfterAMinute();
+
+        assertThat(status.stall().orElseThrow()).contains("an old node");
+        assertThat(status.isSkippable()).isFalse();
     }
 
     @Test
