@@ -65,7 +65,7 @@ final class IndexBlock {
         static Addition of(long segment, Collection<StoredReply> replies) {
             Batch batch = Batch.NONE;
             for (StoredReply reply : replies) {
-                batch = batch.max(new Batch(segment, reply.repliedAtMillis(), reply.latestFirstTriedMillis()));
+                batch = batch.max(new Batch(segment, reply.repliedAtMillis(), reply.firstTriedMillis()));
             }
             return new Addition(
                     batch,

@@ -74,7 +74,7 @@ public record KeyMarks(List<Group> groups) {
             all[hashes.length] = hashOf(reply.key());
             return new Group(
                     Math.max(usedAtMillis, reply.repliedAtMillis()),
-                    Math.max(firstTriedMillis, reply.latestFirstTriedMillis()),
+                    Math.max(firstTriedMillis, reply.firstTriedMillis()),
                     all);
         }
 

@@ -250,24 +250,24 @@ public final class StoredReplies {
      */
     private StoredReply chooseReplyToEvict() {
         StoredReply oldest = oldestReply();
-        if (oldest.latestFirstTriedMillis() <= oldest.repliedAtMillis()) {
+        if (oldest.firstTriedMillis() <= oldest.repliedAtMillis()) {
             return oldest;
         }
         return Stream.concat(archived.values().stream(), unarchived.values().stream())
                 .limit(Math.min(MAX_EVICTION_CANDIDATES, size() / 2))
-                .min(Comparator.comparingLong(StoredReply::latestFirstTriedMillis))
+                .min(Comparator.comparingLong(StoredReply::firstTriedMillis))
                 .orElse(oldest);
     }
 
     private void evict(StoredReply storedReply) {
         remove(storedReply.key().text());
-        evictedBeforeMillis = Math.max(evictedBeforeMillis, storedReply.latestFirstTriedMillis() + 1);
+        evictedBeforeMillis = Math.max(evictedBeforeMillis, storedReply.firstTriedMillis() + 1);
     }
 
     private void forget(StoredReply storedReply) {
         evict(storedReply);
         if (!storedReply.key().isTimed()) {
-            lostBeforeMillis = Math.max(lostBeforeMillis, storedReply.latestFirstTriedMillis() + 1);
+            lostBeforeMillis = Math.max(lostBeforeMillis, storedReply.firstTriedMillis() + 1);
         }
     }
 

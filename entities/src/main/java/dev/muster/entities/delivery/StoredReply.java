@@ -10,9 +10,9 @@ import dev.muster.entities.foundation.request.IdempotencyKey;
  * @param repliedAtMillis the time of the reply, in epoch milliseconds
  */
 public record StoredReply(IdempotencyKey key, String requestName, long repliedAtMillis, EncodedReply answer) {
-    /** Returns the later of the times that the caller and a timed key state for the first attempt. */
-    public long latestFirstTriedMillis() {
-        return Math.max(key.firstTriedMillis(), key.effectiveFirstTriedMillis());
+    /** Returns the time of the first attempt, as every retry of the key states it. */
+    public long firstTriedMillis() {
+        return key.effectiveFirstTriedMillis();
     }
 
     public int estimatedBytes() {
