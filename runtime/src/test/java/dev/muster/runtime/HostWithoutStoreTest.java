@@ -172,9 +172,7 @@ class HostWithoutStoreTest {
                         "muster.shards",
                         SHARDS,
                         "muster.persistence.postgresql.timeout",
-                        "3 s",
-                        "pekko.cluster.sharding.handoff-timeout",
-                        "20 s"))
+                        "3 s"))
                 .coordination()
                 .entity(Alarm.class, Alarm::new, EntitySettings.defaults().withRemember(Remember.ENTITIES))
                 .consumer("rings", Alarm.class, event -> {

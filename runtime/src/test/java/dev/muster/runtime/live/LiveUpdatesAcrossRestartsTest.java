@@ -262,6 +262,7 @@ class LiveUpdatesAcrossRestartsTest {
 
         FirstPurse() {
             super(0L);
+            applyVersion(1);
             on(
                     Put.class,
                     put -> persist(LongStream.rangeClosed(state() + 1, state() + put.events())
@@ -298,6 +299,7 @@ class LiveUpdatesAcrossRestartsTest {
 
         BrokenPurse() {
             super(0L);
+            applyVersion(1);
             upcast(Euros.class, old -> {
                 throw new IllegalStateException("on purpose");
             });

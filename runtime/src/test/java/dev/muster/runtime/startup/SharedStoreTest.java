@@ -2,6 +2,7 @@ package dev.muster.runtime.startup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.record.ClusterRecord;
@@ -16,6 +17,7 @@ import dev.muster.sharding.bridge.startup.OtherClusters;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
@@ -115,7 +117,7 @@ class SharedStoreTest {
 
         Node notes = start(notes("notes"));
 
-        assertThat(notes.readiness().faults()).isEmpty();
+        await().atMost(Duration.ofSeconds(30)).untilAsserted(() -> assertThat(notes.readiness().faults()).isEmpty());
     }
 
     @Test

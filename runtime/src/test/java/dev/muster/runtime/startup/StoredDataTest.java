@@ -14,6 +14,7 @@ import dev.muster.sharding.Request;
 import dev.muster.sharding.Wire;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -95,6 +96,25 @@ class StoredDataTest {
     }
 
     @Wire("Wallet")
+    static final class Retyped extends EventSourcedEntity<Retyped, Long, Retyped.Event> {
+        sealed interface Event {}
+
+        record Deposited(List<Integer> cents) implements Event {}
+
+        record Deposit(int cents) implements Request<Retyped, Long> {}
+
+        Retyped() {
+            super(0L);
+            on(Deposit.class, deposit -> persist(new Deposited(List.of(deposit.cents()))).thenReply(Long::longValue));
+        }
+
+        @Override
+        protected Long apply(Long total, Event event) {
+            return event instanceof Deposited deposited ? total + deposited.cents().get(0) : total;
+        }
+    }
+
+    @Wire("Wallet")
     static final class Dropping extends EventSourcedEntity<Dropping, Long, Dropping.Event> {
         sealed interface Event {}
 
@@ -120,9 +140,9 @@ class StoredDataTest {
 
         assertRefused(
                 renamed(),
-                "write @Wire(\"cents\") before amount",
-                "@Wire(dropped = \"cents\") on Deposited",
-                "Wallet [ann]");
+                "the stored component cents of Deposited is not read",
+                "write @Wire(\"cents\") before its successor",
+                "@Wire(dropped = \"cents\") on Deposited");
     }
 
     @Test
@@ -144,7 +164,7 @@ class StoredDataTest {
         deposit(500);
         rollOut(freezing()).close();
         rollOut(first()).close();
-        try (Node node = freezing().start()) {
+        try (Node node = rollOut(freezing())) {
             node.entity(Freezing.class, "bob").await(new Freezing.Freeze());
         }
         assertRefused(first(), "the event Frozen is stored", "Wallet [bob]");
@@ -178,17 +198,24 @@ class StoredDataTest {
     }
 
     @Test
-    void an_undeclared_replacement_cannot_serve_beside_the_former_release_on_an_empty_store() {
+    void an_undeclared_replacement_is_refused_even_on_an_empty_store() {
+        first().start().close();
+
+        assertRefused(renamed(), "the stored component cents of Deposited is not read");
+    }
+
+    @Test
+    void a_changed_type_cannot_serve_beside_the_former_release_on_an_empty_store() {
         try (Node former = first().start()) {
-            assertRefused(renamed().seeds(former.self().node().address()), "members of another release are running");
+            assertRefused(retyped().seeds(former.self().node().address()), "members of another release are running");
         }
-        assertRefused(renamed().settings(Map.of("muster.keep-rollback", true)), "muster.keep-rollback");
+        assertRefused(retyped().settings(Map.of("muster.keep-rollback", true)), "muster.keep-rollback");
 
-        try (Node node = renamed().start()) {
-            node.entity(Renamed.class, "ann").await(new Renamed.Deposit(500));
+        try (Node node = retyped().start()) {
+            node.entity(Retyped.class, "ann").await(new Retyped.Deposit(500));
         }
 
-        assertRefused(first(), "component amount of the event Deposited is not read");
+        assertRefused(first(), "cents", "the event Deposited", "Wallet [ann]");
     }
 
     private long deposit(int cents) {
@@ -225,5 +252,9 @@ class StoredDataTest {
 
     private Node.Builder renamed() {
         return node().entity(Renamed.class, Renamed::new, PATIENT);
+    }
+
+    private Node.Builder retyped() {
+        return node().entity(Retyped.class, Retyped::new, PATIENT);
     }
 }

@@ -149,7 +149,8 @@ class StoredRequestsTest {
                 assertWaits(former.entity(Till.class, hosted).ask(new Till.TipLater(5, MONTH), BRIEF));
             }
 
-            former.entity(Till.class, "bar").await(new Till.TipLater(5, MONTH));
+            // The key lets the request wait until the node has seen the other one leave.
+            former.entity(Till.class, "bar").once("tip").await(new Till.TipLater(5, MONTH));
         }
     }
 
@@ -203,7 +204,7 @@ class StoredRequestsTest {
             WorkflowStatus end = node.entity(FreeVisit.class, "v").await(FreeVisit.end());
 
             assertThat(end.phase()).isEqualTo(WorkflowStatus.Phase.UNDONE);
-            assertThat(end.toString()).contains("the entity type Till is retired");
+            assertThat(end.detail()).contains("the entity type Till is retired");
         }
     }
 
