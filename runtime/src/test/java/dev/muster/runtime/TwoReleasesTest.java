@@ -77,6 +77,36 @@ class TwoReleasesTest {
         }
     }
 
+    @Wire("Lamp")
+    static final class Lamp extends DurableEntity<Lamp, Lamp.Light> {
+        enum Light {
+            OFF
+        }
+
+        record TurnOff() implements Request<Lamp, Void> {}
+
+        Lamp() {
+            super(Light.OFF);
+            on(TurnOff.class, off -> save(Light.OFF).thenDone());
+        }
+    }
+
+    /** Adds a constant to the state. */
+    @Wire("Lamp")
+    static final class Dimmer extends DurableEntity<Dimmer, Dimmer.Light> {
+        enum Light {
+            OFF,
+            DIM
+        }
+
+        record Dim() implements Request<Dimmer, String> {}
+
+        Dimmer() {
+            super(Light.OFF);
+            on(Dim.class, dim -> save(Light.DIM).thenReply(Light::name));
+        }
+    }
+
     /** Narrows {@code cents} to an int, so it would misread the events of the first release. */
     @Wire("Purse")
     static final class Careless extends EventSourcedEntity<Careless, Long, Careless.Added> {
@@ -92,6 +122,15 @@ class TwoReleasesTest {
         @Override
         protected Long apply(Long total, Added event) {
             return total + event.cents();
+        }
+    }
+
+    @Test
+    void the_first_ask_after_a_full_stop_can_store_what_the_old_release_could_not_read() {
+        Node.named("lamps").data(data).entity(Lamp.class, Lamp::new, PATIENT).start().close();
+
+        try (Node node = Node.named("lamps").data(data).entity(Dimmer.class, Dimmer::new, PATIENT).start()) {
+            assertThat(node.entity(Dimmer.class, "hall").await(new Dimmer.Dim())).isEqualTo("DIM");
         }
     }
 

@@ -11,6 +11,7 @@ import dev.muster.entities.foundation.request.IdempotencyKey;
 import dev.muster.entities.foundation.request.OutboxMessageKey;
 import dev.muster.entities.foundation.request.ReplyStatus;
 import dev.muster.entities.foundation.request.RequestDelivery;
+import dev.muster.entities.foundation.request.RequestObstacle;
 import dev.muster.entities.foundation.request.SettlementQueryKey;
 import dev.muster.entities.foundation.request.WatchKey;
 import dev.muster.entities.keyed.KeyedRequestId;
@@ -130,10 +131,7 @@ public final class RequestAdmission {
             delivery.replyTo().requestRetry(delivery, delivery.label() + " cannot do this yet: its outbox is full");
             return;
         }
-        Blocker blocker = delivery.isFromCaller()
-                ? backPressure.findBlocker(
-                        delivery, turn.requestType(), instance.behavior(), instance.trackerIfPresent(), queue)
-                : null;
+        Blocker blocker = delivery.isFromCaller() ? findBlocker(delivery, turn, instance) : null;
         if (blocker == null) {
             if (queue != null && queue.obstacle() != null && delivery.isFromCaller() && !mailbox.isQuery(delivery)) {
                 queue.onHandlerStarting(delivery);
@@ -145,6 +143,20 @@ public final class RequestAdmission {
         } else if (!tryDeferBehindGroup(delivery, instance)) {
             mailbox.block(delivery, blocker);
         }
+    }
+
+    private static @Nullable Blocker findBlocker(RequestDelivery call, RequestTurn turn, EntityInstance instance) {
+        EntityMailbox mailbox = instance.mailbox();
+        RolloutGuard rollout = instance.typeContext().rollout();
+        if (rollout.isEnding() && !mailbox.isQuery(call)) {
+            rollout.onCall();
+            return new Blocker(
+                    RequestObstacle.TELL_NEEDS_RELEASE, "its node is ending the rollout", () -> !rollout.isEnding());
+        }
+        return mailbox.entities()
+                .backPressure()
+                .findBlocker(
+                        call, turn.requestType(), instance.behavior(), instance.trackerIfPresent(), mailbox.queueIfPresent());
     }
 
     /**

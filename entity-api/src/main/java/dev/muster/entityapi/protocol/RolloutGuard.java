@@ -35,6 +35,7 @@ public final class RolloutGuard {
     private volatile boolean hasOtherMembers;
     private volatile boolean hasMembersWithOtherCode;
     private volatile boolean keepsRollback;
+    private volatile boolean isEnding;
     private volatile @Nullable Long schemaReplacedNanos;
     private volatile List<OtherRelease> otherReleases = List.of();
 
@@ -70,6 +71,15 @@ public final class RolloutGuard {
         if (!firstCall.isDone()) {
             firstCall.complete(null);
         }
+    }
+
+    /** Returns whether a new node has yet to end the rollout, or to find that it cannot. Calls wait for that. */
+    public boolean isEnding() {
+        return isEnding;
+    }
+
+    public void setEnding(boolean isAboutToEnd) {
+        isEnding = isAboutToEnd;
     }
 
     public CompletionStage<Void> whenFirstCalled() {

@@ -64,7 +64,7 @@ public enum RequestObstacle {
     RECEIVER(Fate.WAITS, Fate.WAITS, Fate.WAITS, Fate.PASSES_IF_STALLED, Fate.RUNS),
     /** Too many pipes are pending. */
     PIPES(Fate.WAITS, Fate.WAITS, Fate.REFUSED, Fate.REFUSED, Fate.REFUSED),
-    /** A tell needs another release, or the end of a rollout. */
+    /** A tell needs another release, or the end of a rollout. Any call waits while a new node ends one. */
     TELL_NEEDS_RELEASE(Fate.WAITS, Fate.WAITS, Fate.WAITS, Fate.PASSES_IF_STALLED, Fate.RUNS),
     /** An ask needs another release. It holds up nothing, and fails if a later request of its sender runs. */
     ASK_NEEDS_RELEASE(Fate.RUNS, Fate.RUNS, Fate.RUNS, Fate.RUNS, Fate.RUNS),

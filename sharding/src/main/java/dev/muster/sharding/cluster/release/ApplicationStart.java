@@ -47,10 +47,15 @@ public final class ApplicationStart implements Extension {
         CompletionStage<Boolean> unused = NodeThreads.of(system).completeOnTimeout(started, true, TIME_LIMIT);
         ProtocolRegistry registry = ProtocolRegistry.of(system);
         for (TypeProtocol type : registry.all()) {
-            if (!type.name().startsWith(BUILT_IN_TYPE_PREFIX)) {
+            if (isOwnType(type)) {
                 registry.rollout(type.name()).whenFirstCalled().thenRun(this::complete);
             }
         }
+    }
+
+    /** Returns whether a type belongs to the application, so that a call to it counts as its start. */
+    static boolean isOwnType(TypeProtocol type) {
+        return !type.name().startsWith(BUILT_IN_TYPE_PREFIX);
     }
 
     public void complete() {

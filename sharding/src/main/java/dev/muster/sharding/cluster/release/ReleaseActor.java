@@ -51,7 +51,6 @@ final class ReleaseActor extends AbstractActorWithTimers {
     private final String protocolHash;
     private final boolean keepRollback;
     private boolean isSettling;
-    private boolean isAwaitingApplication;
     private boolean isReloading;
     private long nextWaiverCheckNanos = System.nanoTime();
 
@@ -114,6 +113,8 @@ final class ReleaseActor extends AbstractActorWithTimers {
     private void onInitialState(CurrentClusterState state) {
         state.getMembers().forEach(this::recordMember);
         refreshRolloutState();
+        ActorRef self = getSelf();
+        application.whenComplete().thenRun(() -> self.tell(Tick.INSTANCE, ActorRef.noSender()));
         getTimers().startTimerWithFixedDelay(Tick.INSTANCE, Tick.INSTANCE, TICK_INTERVAL);
     }
 
@@ -188,11 +189,6 @@ final class ReleaseActor extends AbstractActorWithTimers {
     private void onTick() {
         refreshRolloutState();
         if (!application.isComplete()) {
-            if (!isAwaitingApplication) {
-                isAwaitingApplication = true;
-                ActorRef self = getSelf();
-                application.whenComplete().thenRun(() -> self.tell(Tick.INSTANCE, ActorRef.noSender()));
-            }
             return;
         }
         boolean canSettle =
@@ -206,11 +202,14 @@ final class ReleaseActor extends AbstractActorWithTimers {
                 }
                 self.tell(new SettleResult(failure == null && isSuccess), ActorRef.noSender());
             });
+        } else if (!isSettling) {
+            releaseManager.admitCalls();
         }
     }
 
     private void onSettleResult(SettleResult result) {
         isSettling = false;
+        releaseManager.admitCalls();
         if (result.isSuccess()) {
             tracker.onContractSettled();
             LOG.info("Rollout complete: all members run this release, and data stored from now on may be "

@@ -282,7 +282,16 @@ public final class ReleaseManager {
             }
         }
         appliedContract.findMissingSteps(protocols()).forEach(LOG::warn);
+        for (TypeProtocol type : protocols()) {
+            RolloutGuard rollout = rollouts.apply(type.name());
+            rollout.setEnding(ApplicationStart.isOwnType(type) && rollout.isWaitingForOtherRelease());
+        }
         system.systemActorOf(ReleaseActor.props(this, protocolHash, keepRollback), ReleaseActor.NAME);
+    }
+
+    /** Lets the calls run that have waited since the start for the rollout to end. */
+    void admitCalls() {
+        protocols().forEach(type -> rollouts.apply(type.name()).setEnding(false));
     }
 
     /** Returns whether another release has to be taken into account for any entity type. */
