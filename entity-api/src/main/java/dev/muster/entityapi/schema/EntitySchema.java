@@ -657,6 +657,6 @@ public final class EntitySchema {
 
     /** Returns whether the release reads the event with this name and version. */
     public boolean hasEvent(String storedName) {
-        return events().containsKey(storedName);
+        return findReadableEvent(storedName) != null;
     }
 }

@@ -27,6 +27,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -43,7 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Starts generated releases one after another on one store. A release that is accepted must read every stored value
- * whole, and a release that is refused must fail to do so. The verdict comes from the decoded Java objects alone.
+ * whole or stop at the new event of an aborted rollout, and a release that is refused must fail to do so. The verdict comes from the decoded Java objects alone.
  *
  * <p>To replay one history, pass {@code -Dmuster.firstSeed=N -Dmuster.seeds=1}.
  */
@@ -185,6 +186,10 @@ class GeneratedReleasesTest {
     private final class History {
         private final MemoryStoreView store = new MemoryStoreView();
         private final List<Written> written = new ArrayList<>();
+
+        /** The stored events that no finished rollout has had. They only stop their entity on a release without them. */
+        private final Set<String> newEvents = new HashSet<>();
+
         private final StringBuilder trace;
         private ReleaseContract contract = ReleaseContract.EMPTY;
         private boolean wasDropDeclared;
@@ -212,6 +217,7 @@ class GeneratedReleasesTest {
             if (finishesRollout
                     || contract.findExclusiveRisk(protocols, Set.of()).isPresent()) {
                 contract = contract.settleTo(protocols);
+                newEvents.removeIf(release.protocol().schema()::hasEvent);
             }
             contract = ReleaseContract.parse(contract.toText());
             values.forEach(value -> write(release.protocol(), value));
@@ -227,6 +233,9 @@ class GeneratedReleasesTest {
                 String id = "Wallet|" + written.size();
                 if (isEvent) {
                     store.append(id, 1, new StoredEvent("Wallet", encoded));
+                    if (!contract.readerSchema("Wallet").orElseThrow().hasEvent(encoded.name())) {
+                        newEvents.add(encoded.name());
+                    }
                 } else {
                     store.states.put(id, new StoredState(encoded));
                 }
@@ -264,7 +273,10 @@ class GeneratedReleasesTest {
                         return false;
                     }
                 } catch (UnserializableMessage unreadable) {
-                    return false;
+                    String name = stored.encoded().name();
+                    if (!newEvents.contains(name) || protocol.schema().hasEvent(name)) {
+                        return false;
+                    }
                 }
             }
             return true;

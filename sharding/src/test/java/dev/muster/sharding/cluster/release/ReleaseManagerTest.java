@@ -28,19 +28,23 @@ class ReleaseManagerTest {
     private static final int STEPS = 400;
 
     private static final List<Release> RELEASES = List.of(
-            new Release(TestProtocols.of(EntityType.of(First.class, First::new)), List.of(() -> new First.Added(1))),
+            new Release(TestProtocols.of(EntityType.of(First.class, First::new)), List.of(() -> new First.Added(1, First.Means.CASH))),
             new Release(
                     TestProtocols.of(EntityType.of(Second.class, Second::new)),
-                    List.of(() -> new Second.Added(1, "me"), Second.Emptied::new)),
+                    List.of(() -> new Second.Added(1, Second.Means.CARD, "me"), Second.Emptied::new)),
             new Release(
                     TestProtocols.of(EntityType.of(Third.class, Third::new)),
-                    List.of(() -> new Third.Added(2.5), Third.Emptied::new)));
+                    List.of(() -> new Third.Added(2.5, Second.Means.CARD), Third.Emptied::new)));
 
     @Wire("Purse")
     static final class First extends EventSourcedEntity<First, Long, First.Added> {
         record Get() implements Request<First, Long> {}
 
-        record Added(long cents) {}
+        enum Means {
+            CASH
+        }
+
+        record Added(long cents, Means means) {}
 
         First() {
             super(0L);
@@ -59,7 +63,12 @@ class ReleaseManagerTest {
 
         sealed interface Event {}
 
-        record Added(long cents, String by) implements Event {}
+        enum Means {
+            CASH,
+            CARD
+        }
+
+        record Added(long cents, Means means, String by) implements Event {}
 
         record Emptied() implements Event {}
 
@@ -82,17 +91,17 @@ class ReleaseManagerTest {
         sealed interface Event {}
 
         @Wire(version = 2)
-        record Added(double cents) implements Event {}
+        record Added(double cents, Second.Means means) implements Event {}
 
         @Wire("Added")
-        record FirstAdded(long cents) {}
+        record FirstAdded(long cents, Second.Means means) {}
 
         record Emptied() implements Event {}
 
         Third() {
             super(0.0);
-            upcast(FirstAdded.class, added -> new Added(added.cents()));
-            downcast(Added.class, FirstAdded.class, added -> new FirstAdded(Math.round(added.cents())));
+            upcast(FirstAdded.class, added -> new Added(added.cents(), added.means()));
+            downcast(Added.class, FirstAdded.class, added -> new FirstAdded(Math.round(added.cents()), added.means()));
             on(Get.class, get -> reply(state()));
         }
 
@@ -104,7 +113,7 @@ class ReleaseManagerTest {
 
     @Test
     @Tag("slow")
-    void every_serving_node_can_read_all_stored_data() {
+    void every_serving_node_can_read_all_stored_data_but_the_new_events_of_a_rollout() {
         int settled = 0;
         int refused = 0;
         for (int seed = 0; seed < SEEDS; seed++) {

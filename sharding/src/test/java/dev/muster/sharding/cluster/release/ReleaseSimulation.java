@@ -4,6 +4,7 @@ import dev.muster.entityapi.codec.EncodedValue;
 import dev.muster.entityapi.codec.ReleaseMismatchException;
 import dev.muster.entityapi.protocol.RolloutGuard;
 import dev.muster.entityapi.protocol.TypeProtocol;
+import dev.muster.entityapi.schema.EntitySchema;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -24,7 +25,7 @@ final class ReleaseSimulation {
     private final Fault fault;
     private final List<Runnable> pending = new ArrayList<>();
     private final List<Node> nodes = new ArrayList<>();
-    private final List<EncodedValue> stored = new ArrayList<>();
+    private final List<Written> stored = new ArrayList<>();
     private final Store store = new Store();
     int settled;
     int refused;
@@ -39,6 +40,9 @@ final class ReleaseSimulation {
 
     /** An entity type as one release defines it, and the events that the release may store. */
     record Release(TypeProtocol protocol, List<Supplier<Object>> events) {}
+
+    /** @param isNew whether the contract's release lacked the event, which then stops its entity on a release without it */
+    private record Written(EncodedValue event, boolean isNew) {}
 
     ReleaseSimulation(List<Release> releases, RandomGenerator random, Fault fault) {
         this.releases = releases;
@@ -196,15 +200,18 @@ final class ReleaseSimulation {
             if (!isServing || hasEnded) {
                 return;
             }
-            stored.forEach(release.protocol()::decodeEvent);
+            stored.stream()
+                    .filter(written -> !written.isNew() || release.protocol().schema().hasEvent(written.event().name()))
+                    .forEach(written -> release.protocol().decodeEvent(written.event()));
             Object event = release.events()
                     .get(random.nextInt(release.events().size()))
                     .get();
             try {
-                stored.add(
-                        fault == Fault.WRITES_WHAT_IT_LIKES
-                                ? release.protocol().encodeEvent(event)
-                                : rollout.encodeEvent(release.protocol(), event));
+                EncodedValue encoded = fault == Fault.WRITES_WHAT_IT_LIKES
+                        ? release.protocol().encodeEvent(event)
+                        : rollout.encodeEvent(release.protocol(), event);
+                EntitySchema reader = rollout.readerSchema();
+                stored.add(new Written(encoded, reader != null && !reader.hasEvent(encoded.name())));
             } catch (ReleaseMismatchException mismatch) {
                 // The caller would retry the request.
             }
