@@ -435,7 +435,11 @@ public final class Node implements ReplicatedData, AutoCloseable {
         return services.readiness();
     }
 
-    /** Returns the effective settings of this node, merged from all sources at startup. */
+    /**
+     * Returns the effective settings of this node, merged from all sources at startup.
+     *
+     * @hidden
+     */
     @Internal
     public NodeSettings settings() {
         return services.settings();
@@ -549,7 +553,7 @@ public final class Node implements ReplicatedData, AutoCloseable {
      * }</pre>
      *
      * <p>Most methods set a {@code muster.*} configuration key. A value that is set here takes precedence over system
-     * properties, {@code application.conf} and environment variables; see {@link NodeSettings}. Settings are validated
+     * properties, {@code application.conf} and environment variables. Settings are validated
      * when the node starts, so an invalid value causes a {@link StartFailure} then.
      *
      * <p>A builder is not thread safe.

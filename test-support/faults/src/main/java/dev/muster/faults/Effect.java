@@ -3,7 +3,6 @@ package dev.muster.faults;
 import dev.muster.faults.link.Direction;
 import dev.muster.faults.link.Directions;
 import dev.muster.faults.link.LinkFaults;
-import dev.muster.faults.link.LinkState;
 import dev.muster.faults.marker.Internal;
 import java.util.Collection;
 import java.util.List;
@@ -210,8 +209,8 @@ public sealed interface Effect {
     }
 
     /**
-     * Puts a rejecting firewall between every node on the left and every node on the right; see
-     * {@link LinkState.Passage#REJECT}. It takes precedence over a silent cut of the same link.
+     * Puts a rejecting firewall between every node on the left and every node on the right. It takes precedence
+     * over a silent cut of the same link.
      */
     record Reject(List<String> left, List<String> right) implements Cutting {
         /**
@@ -494,8 +493,8 @@ public sealed interface Effect {
 
     /**
      * Restarts a proxy that carries all connections of the node {@code name}, such as a sidecar. The connections from
-     * and to the node are reset when the fault begins, and new ones are refused until it ends; see
-     * {@link LinkState.Passage#PROXY_DOWN}. The node itself keeps running.
+     * and to the node are reset when the fault begins, and new ones are refused until it ends. The node itself keeps
+     * running.
      */
     record ProxyRestart(String name) implements Effect {
         @Override
