@@ -168,11 +168,7 @@ class HostWithoutStoreTest {
     private Node.Builder node(String url, Relay route) {
         return Node.named("alarms")
                 .postgresql(url.replace(":" + PostgresqlServer.shared().port(), ":" + route.port()))
-                .settings(Map.of(
-                        "muster.shards",
-                        SHARDS,
-                        "muster.persistence.postgresql.timeout",
-                        "3 s"))
+                .settings(Map.of("muster.shards", SHARDS, "muster.persistence.postgresql.timeout", "3 s"))
                 .coordination()
                 .entity(Alarm.class, Alarm::new, EntitySettings.defaults().withRemember(Remember.ENTITIES))
                 .consumer("rings", Alarm.class, event -> {

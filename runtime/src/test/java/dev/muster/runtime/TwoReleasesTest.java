@@ -127,10 +127,18 @@ class TwoReleasesTest {
 
     @Test
     void the_first_ask_after_a_full_stop_can_store_what_the_old_release_could_not_read() {
-        Node.named("lamps").data(data).entity(Lamp.class, Lamp::new, PATIENT).start().close();
+        Node.named("lamps")
+                .data(data)
+                .entity(Lamp.class, Lamp::new, PATIENT)
+                .start()
+                .close();
 
-        try (Node node = Node.named("lamps").data(data).entity(Dimmer.class, Dimmer::new, PATIENT).start()) {
-            assertThat(node.entity(Dimmer.class, "hall").await(new Dimmer.Dim())).isEqualTo("DIM");
+        try (Node node = Node.named("lamps")
+                .data(data)
+                .entity(Dimmer.class, Dimmer::new, PATIENT)
+                .start()) {
+            assertThat(node.entity(Dimmer.class, "hall").await(new Dimmer.Dim()))
+                    .isEqualTo("DIM");
         }
     }
 

@@ -156,7 +156,11 @@ public final class RequestAdmission {
         return mailbox.entities()
                 .backPressure()
                 .findBlocker(
-                        call, turn.requestType(), instance.behavior(), instance.trackerIfPresent(), mailbox.queueIfPresent());
+                        call,
+                        turn.requestType(),
+                        instance.behavior(),
+                        instance.trackerIfPresent(),
+                        mailbox.queueIfPresent());
     }
 
     /**

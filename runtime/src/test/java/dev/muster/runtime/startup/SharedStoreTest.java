@@ -117,7 +117,8 @@ class SharedStoreTest {
 
         Node notes = start(notes("notes"));
 
-        await().atMost(Duration.ofSeconds(30)).untilAsserted(() -> assertThat(notes.readiness().faults()).isEmpty());
+        await().atMost(Duration.ofSeconds(30))
+                .untilAsserted(() -> assertThat(notes.readiness().faults()).isEmpty());
     }
 
     @Test

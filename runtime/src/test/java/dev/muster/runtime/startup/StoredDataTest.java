@@ -105,12 +105,16 @@ class StoredDataTest {
 
         Retyped() {
             super(0L);
-            on(Deposit.class, deposit -> persist(new Deposited(List.of(deposit.cents()))).thenReply(Long::longValue));
+            on(
+                    Deposit.class,
+                    deposit -> persist(new Deposited(List.of(deposit.cents()))).thenReply(Long::longValue));
         }
 
         @Override
         protected Long apply(Long total, Event event) {
-            return event instanceof Deposited deposited ? total + deposited.cents().get(0) : total;
+            return event instanceof Deposited deposited
+                    ? total + deposited.cents().get(0)
+                    : total;
         }
     }
 

@@ -28,7 +28,9 @@ class ReleaseManagerTest {
     private static final int STEPS = 400;
 
     private static final List<Release> RELEASES = List.of(
-            new Release(TestProtocols.of(EntityType.of(First.class, First::new)), List.of(() -> new First.Added(1, First.Means.CASH))),
+            new Release(
+                    TestProtocols.of(EntityType.of(First.class, First::new)),
+                    List.of(() -> new First.Added(1, First.Means.CASH))),
             new Release(
                     TestProtocols.of(EntityType.of(Second.class, Second::new)),
                     List.of(() -> new Second.Added(1, Second.Means.CARD, "me"), Second.Emptied::new)),

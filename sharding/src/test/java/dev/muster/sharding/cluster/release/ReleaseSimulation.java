@@ -201,7 +201,10 @@ final class ReleaseSimulation {
                 return;
             }
             stored.stream()
-                    .filter(written -> !written.isNew() || release.protocol().schema().hasEvent(written.event().name()))
+                    .filter(written -> !written.isNew()
+                            || release.protocol()
+                                    .schema()
+                                    .hasEvent(written.event().name()))
                     .forEach(written -> release.protocol().decodeEvent(written.event()));
             Object event = release.events()
                     .get(random.nextInt(release.events().size()))
