@@ -438,9 +438,10 @@ public final class Node implements ReplicatedData, AutoCloseable {
     /**
      * Returns the effective settings of this node, merged from all sources at startup.
      *
-     * @hidden
+     * @hidden because the Javadoc tool of Java 17 crashes on the return type
      */
     @Internal
+    @SuppressWarnings("InvalidBlockTag") // Javadoc allows this tag on a method.
     public NodeSettings settings() {
         return services.settings();
     }
