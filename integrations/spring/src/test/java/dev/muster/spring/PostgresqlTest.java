@@ -170,8 +170,7 @@ class PostgresqlTest {
     }
 
     @Test
-    @Tag("slow")
-    void a_test_node_ignores_every_way_to_select_postgresql() {
+    void a_test_node_ignores_the_store_and_the_discovery_of_production() {
         String url = createDatabase();
         NodeCustomizer dataSource = node -> node.postgresql(new DriverManagerDataSource(url));
         SpringApplicationBuilder application = application(Isolated.class)
@@ -181,6 +180,8 @@ class PostgresqlTest {
         try (var context = run(
                 application,
                 POSTGRESQL,
+                "--muster.discovery.method=file",
+                "--muster.discovery.file=members.txt",
                 "--spring.datasource.url=" + url,
                 "--muster.persistence.postgresql.url=" + url)) {
             assertThat(sell(context)).isEqualTo(1);

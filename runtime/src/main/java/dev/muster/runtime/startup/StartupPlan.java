@@ -69,6 +69,9 @@ public record StartupPlan(
         @Nullable CheckedStore checkedStore) {
     /** The starter sets this on the builder, to which it passes what Spring Boot has read. */
     public static final String SPRING_READS_PROPERTIES_KEY = "muster-internal.spring-reads-properties";
+
+    /** Marks a test's node, whose builder overrides the store, the network and the environment on purpose. */
+    public static final String TEST_NODE_KEY = "muster-internal.test-node";
     /** Creates the plan of a node that hosts all of its types. */
     public static StartupPlan create(
             Map<String, Object> builderSettings,
@@ -95,8 +98,10 @@ public record StartupPlan(
             ReferenceConfCheck.requireAllModules();
             Config application = loadApplicationConfig(builderSettings);
             Findings findings = new Findings();
+            Findings ofOverridden = builderSettings.containsKey(TEST_NODE_KEY) ? new Findings() : findings;
             Config builder = SettingsReader.parseBuilder(builderSettings);
-            Config configured = SettingsReader.fromClassPath().merge(builder, application, System.getenv(), findings);
+            Config configured =
+                    SettingsReader.fromClassPath().merge(builder, application, System.getenv(), ofOverridden);
             Config merged = OwnAddress.detect(configured, tls != null, findings::warn);
             NodeSettings settings = SettingsReader.read(merged, tls);
             if (types.onlyCalls() && discoversByStore(settings)) {
@@ -121,9 +126,9 @@ public record StartupPlan(
             PersistencePluginCheck.check(config);
             StoreChecks.validateConfig(config, types.inRelease());
             StoreSelection.checkExistingStore(merged, findings);
-            IneffectiveSettings.checkStore(settings, merged, dataSource != null, findings);
-            IneffectiveSettings.checkNetwork(settings, findings);
-            IneffectiveSettings.checkTls(settings, merged, tls != null, findings);
+            IneffectiveSettings.checkStore(settings, merged, dataSource != null, ofOverridden);
+            IneffectiveSettings.checkNetwork(settings, ofOverridden);
+            IneffectiveSettings.checkTls(settings, merged, tls != null, ofOverridden);
             IneffectiveSettings.checkRootKeys(application.root().keySet(), findings);
             IneffectiveSettings.checkSystemProperties(
                     System.getProperties().stringPropertyNames(), builderSettings.keySet(), findings);

@@ -3,6 +3,7 @@ package dev.muster.spring.test;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.Profile;
 import dev.muster.runtime.node.BuilderAccess;
+import dev.muster.runtime.startup.StartupPlan;
 import dev.muster.spring.NodeCustomizer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,12 +29,6 @@ final class TestNode implements NodeCustomizer, DisposableBean {
             "muster.web-port", -1,
             "muster.web-token-file", "");
 
-    /** The node would otherwise warn that these have no effect. */
-    private static final Map<String, Object> WITHOUT_POSTGRESQL = Map.of(
-            "muster.persistence.postgresql.url", "",
-            "muster.persistence.postgresql.user", "",
-            "muster.persistence.postgresql.password", "");
-
     private static final Map<String, Object> WITHOUT_WEB_TLS = Map.of(
             "muster.web-tls.certificate", "",
             "muster.web-tls.key-store", "",
@@ -49,7 +44,7 @@ final class TestNode implements NodeCustomizer, DisposableBean {
     @Override
     public void customize(Node.Builder builder) {
         builder.settings(ISOLATION_SETTINGS)
-                .settings(WITHOUT_POSTGRESQL)
+                .settings(Map.of(StartupPlan.TEST_NODE_KEY, true))
                 .settings(WITHOUT_WEB_TLS)
                 .host("127.0.0.1")
                 .port(0)
