@@ -162,6 +162,11 @@ final class RepairTurn extends Turn {
     }
 
     @Override
+    protected boolean keepsTombstone() {
+        return true;
+    }
+
+    @Override
     protected boolean isStoredWork() {
         return true;
     }

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** Runs {@code ctl messages} against two nodes in this process. Each test uses its own entity ids. */
-@Tag("slow")
+@Tag("extended")
 @Tag("real-time")
 class MessagesCommandTest {
     private static final String POISON = "secret-poison";
@@ -179,6 +179,7 @@ class MessagesCommandTest {
     }
 
     @Test
+    @Tag("slow")
     void status_counts_a_message_once_it_is_a_minute_old() {
         send("counted", POISON);
 
@@ -269,6 +270,7 @@ class MessagesCommandTest {
     }
 
     @Test
+    @Tag("slow")
     void a_retry_ends_the_backoff_of_a_message() {
         send("retried", POISON);
         String key = keyOf("retried");
@@ -321,6 +323,7 @@ class MessagesCommandTest {
     }
 
     @Test
+    @Tag("slow")
     void a_discard_skips_one_occurrence_of_a_repeating_reminder_and_force_ends_it() {
         List<String> ids = List.of("skipped", "ended");
         BROKEN.addAll(ids);
