@@ -1086,7 +1086,7 @@
       </properties>
     </profile>
     <profile>
-      <id>no-classes</id>
+      <id>no-api</id>
       <activation>
         <file>
           <exists>${basedir}/src/main/javadoc/README.txt</exists>

@@ -82,6 +82,15 @@
     </dependency>
   </dependencies>
 
+  <build>
+    <!-- The profile no-api would otherwise replace this default. -->
+    <resources>
+      <resource>
+        <directory>src/main/resources</directory>
+      </resource>
+    </resources>
+  </build>
+
   <profiles>
     <!-- A build that skips tests, such as the demo's, does not have to build this module. -->
     <profile>
