@@ -151,7 +151,7 @@ public final class RequestAdmission {
         if (rollout.isEnding() && !mailbox.isQuery(call)) {
             rollout.onCall();
             return new Blocker(
-                    RequestObstacle.TELL_NEEDS_RELEASE, "its node is ending the rollout", () -> !rollout.isEnding());
+                    RequestObstacle.ROLLOUT_ENDING, "its node is ending the rollout", () -> !rollout.isEnding());
         }
         return mailbox.entities()
                 .backPressure()

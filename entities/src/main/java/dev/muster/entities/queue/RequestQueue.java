@@ -512,7 +512,9 @@ public class RequestQueue<I extends RequestQueue.Input> {
     }
 
     private @Nullable I pollQuery(Held<I> line) {
-        if (line.queries.isEmpty() || !isStalled(line)) {
+        if (line.queries.isEmpty()
+                || !isStalled(line)
+                || Objects.requireNonNull(obstacle()).fateOf(InputKind.QUERY) == Fate.WAITS) {
             return null;
         }
         Entry<I> query = line.queries.iterator().next();

@@ -5,6 +5,7 @@ import static dev.muster.entities.foundation.request.RequestObstacle.NO_LEASE;
 import static dev.muster.entities.foundation.request.RequestObstacle.OUTBOX;
 import static dev.muster.entities.foundation.request.RequestObstacle.PIPES;
 import static dev.muster.entities.foundation.request.RequestObstacle.RECEIVER;
+import static dev.muster.entities.foundation.request.RequestObstacle.ROLLOUT_ENDING;
 import static dev.muster.entities.foundation.request.RequestObstacle.TELL_NEEDS_RELEASE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.entry;
@@ -37,7 +38,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** The test plays the entity: it gives each input its turn, and records what runs and what is refused. */
 class RequestQueueTest implements RequestQueue.Owner {
     private static final List<RequestObstacle> OBSTACLES =
-            List.of(OUTBOX, RECEIVER, PIPES, TELL_NEEDS_RELEASE, ASK_NEEDS_RELEASE, NO_LEASE);
+            List.of(OUTBOX, RECEIVER, PIPES, TELL_NEEDS_RELEASE, ROLLOUT_ENDING, ASK_NEEDS_RELEASE, NO_LEASE);
 
     private final RequestQueue<Input> queue = new RequestQueue<>(this);
     private final List<String> handled = new ArrayList<>();
@@ -105,7 +106,8 @@ class RequestQueueTest implements RequestQueue.Owner {
         } else if (obstacle == PIPES && kind != InputKind.TELL && kind != InputKind.KEYED_ASK) {
             return Fate.REFUSED;
         }
-        return kind == InputKind.CALLBACK ? Fate.RUNS : kind == InputKind.QUERY ? Fate.PASSES_IF_STALLED : Fate.WAITS;
+        boolean mayPass = kind == InputKind.QUERY && obstacle != ROLLOUT_ENDING;
+        return kind == InputKind.CALLBACK ? Fate.RUNS : mayPass ? Fate.PASSES_IF_STALLED : Fate.WAITS;
     }
 
     @Test

@@ -73,7 +73,7 @@ public final class RolloutGuard {
         }
     }
 
-    /** Returns whether a new node has yet to end the rollout, or to find that it cannot. Calls wait for that. */
+    /** Returns whether calls have to wait, because this node has just started and may be about to end the rollout. */
     public boolean isEnding() {
         return isEnding;
     }

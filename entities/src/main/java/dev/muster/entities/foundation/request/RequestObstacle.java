@@ -64,8 +64,11 @@ public enum RequestObstacle {
     RECEIVER(Fate.WAITS, Fate.WAITS, Fate.WAITS, Fate.PASSES_IF_STALLED, Fate.RUNS),
     /** Too many pipes are pending. */
     PIPES(Fate.WAITS, Fate.WAITS, Fate.REFUSED, Fate.REFUSED, Fate.REFUSED),
-    /** A tell needs another release, or the end of a rollout. Any call waits while a new node ends one. */
+    /** A tell needs another release, or the end of a rollout. */
     TELL_NEEDS_RELEASE(Fate.WAITS, Fate.WAITS, Fate.WAITS, Fate.PASSES_IF_STALLED, Fate.RUNS),
+    /** A node that has just started is about to end the rollout, which takes one write. */
+    ROLLOUT_ENDING(Fate.WAITS, Fate.WAITS, Fate.WAITS, Fate.WAITS, Fate.RUNS),
+
     /** An ask needs another release. It holds up nothing, and fails if a later request of its sender runs. */
     ASK_NEEDS_RELEASE(Fate.RUNS, Fate.RUNS, Fate.RUNS, Fate.RUNS, Fate.RUNS),
     /** The obstacle has gone, and the requests that waited for it are taking their turns. */

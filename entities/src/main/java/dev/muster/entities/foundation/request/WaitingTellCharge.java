@@ -59,7 +59,8 @@ public final class WaitingTellCharge {
                 : switch (reason) {
                     case NO_LEASE -> counters.tellsAwaitingLease;
                     case STORE_FAILED -> counters.tellsAwaitingStore;
-                    case ROLLOUT, TELL_NEEDS_RELEASE, ASK_NEEDS_RELEASE -> counters.tellsAwaitingRollout;
+                    case ROLLOUT, ROLLOUT_ENDING, TELL_NEEDS_RELEASE, ASK_NEEDS_RELEASE ->
+                        counters.tellsAwaitingRollout;
                     case OUTBOX, RECEIVER, PIPES -> counters.tellsAwaitingOutbox;
                     default -> throw new AssertionError(reason + " has no gauge");
                 };

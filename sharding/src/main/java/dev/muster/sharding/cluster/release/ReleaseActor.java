@@ -32,6 +32,9 @@ final class ReleaseActor extends AbstractActorWithTimers {
     /** How often the contract is read again while entities or consumers are stopped by values that they cannot read. */
     private static final Duration WAIVER_CHECK_INTERVAL = Duration.ofSeconds(3);
 
+    /** How long a new node's calls wait for the store to record the end of the rollout. Most calls do not need it. */
+    private static final Duration MAX_CALL_DELAY = Duration.ofSeconds(2);
+
     private final Cluster cluster = Cluster.get(getContext().getSystem());
     private final OtherMembers otherMembers;
     private final ApplicationStart application =
@@ -51,6 +54,7 @@ final class ReleaseActor extends AbstractActorWithTimers {
     private final String protocolHash;
     private final boolean keepRollback;
     private boolean isSettling;
+    private long settlingSinceNanos;
     private boolean isReloading;
     private long nextWaiverCheckNanos = System.nanoTime();
 
@@ -195,6 +199,7 @@ final class ReleaseActor extends AbstractActorWithTimers {
                 releaseManager.isRolloutInProgress() && otherMembers.isSoleRelease() && !keepRollback && !isSettling;
         if (canSettle && tracker.canSettleContract(releaseManager.differsFromContract(), System.nanoTime())) {
             isSettling = true;
+            settlingSinceNanos = System.nanoTime();
             ActorRef self = getSelf();
             releaseManager.settleContract(otherMembers::isSoleRelease).whenComplete((isSuccess, failure) -> {
                 if (failure != null) {
@@ -202,7 +207,7 @@ final class ReleaseActor extends AbstractActorWithTimers {
                 }
                 self.tell(new SettleResult(failure == null && isSuccess), ActorRef.noSender());
             });
-        } else if (!isSettling) {
+        } else if (!isSettling || System.nanoTime() - settlingSinceNanos > MAX_CALL_DELAY.toNanos()) {
             releaseManager.admitCalls();
         }
     }

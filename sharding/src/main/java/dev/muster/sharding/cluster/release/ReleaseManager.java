@@ -289,7 +289,7 @@ public final class ReleaseManager {
         system.systemActorOf(ReleaseActor.props(this, protocolHash, keepRollback), ReleaseActor.NAME);
     }
 
-    /** Lets the calls run that have waited since the start for the rollout to end. */
+    /** Ends the wait that {@link RolloutGuard#isEnding} imposes on calls. */
     void admitCalls() {
         protocols().forEach(type -> rollouts.apply(type.name()).setEnding(false));
     }
