@@ -12,6 +12,10 @@ import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Wire;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.Optional;
 import org.awaitility.Awaitility;
@@ -139,6 +143,35 @@ class TwoReleasesTest {
                 .start()) {
             assertThat(node.entity(Dimmer.class, "hall").await(new Dimmer.Dim()))
                     .isEqualTo("DIM");
+        }
+    }
+
+    /** Muster retries the refused write for longer than the ask's timeout. */
+    @Test
+    void calls_are_served_while_the_store_cannot_record_the_end_of_the_rollout() throws SQLException {
+        try (Node first = first().start()) {
+            ask(first.entity(First.class, "a"), new First.Add(5));
+        }
+        try (Connection journal = DriverManager.getConnection("jdbc:sqlite:" + data.resolve("journal.db"));
+                Statement sql = journal.createStatement()) {
+            sql.execute("CREATE TABLE former AS SELECT * FROM state WHERE persistence_id = 'muster contract|'");
+            // The next revision adds the new release to the contract, and the one after it ends the rollout.
+            sql.execute("""
+                    CREATE TRIGGER refuse BEFORE UPDATE OF revision ON state
+                    WHEN NEW.revision > (SELECT revision + 1 FROM former WHERE persistence_id = NEW.persistence_id)
+                    BEGIN SELECT RAISE(ABORT, 'refused'); END""");
+        }
+
+        try (Node node =
+                Node.named("shop").data(data).entity(Second.class, Second::new).start()) {
+            EntityRef<Second> purse = node.entity(Second.class, "a");
+
+            assertThat(purse.ask(new Second.Get(), Duration.ofSeconds(20))
+                            .toCompletableFuture()
+                            .join())
+                    .isEqualTo(5);
+            assertThat(ProtocolRegistry.of(node.system()).rollout("Purse").isInProgress())
+                    .isTrue();
         }
     }
 
