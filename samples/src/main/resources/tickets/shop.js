@@ -94,6 +94,7 @@ async function send(request) {
 
 const changeOrder = (suffix) => send({ ...newRequest(`/orders/${latestOrder()}${suffix}`), changesOrder: true });
 
+element("seats").onchange = () => (element("message").textContent = "");
 onSingleClick("checkout", () => changeOrder("/checkout"));
 onSingleClick("release", () => changeOrder("/cancel"));
 onSingleClick("deposit", () => {

@@ -132,6 +132,25 @@ class OrderListBrowserIT {
         }
     }
 
+    @Test
+    void the_rows_match_the_filter_after_going_back_to_the_list(@TempDir Path directory) throws Exception {
+        try (ShopCluster cluster = new ShopCluster(directory)) {
+            cluster.addNode();
+            URI shop = cluster.liveNodes().get(0).page();
+            cluster.hold("jazz", "A1");
+            Page list = CHROMIUM.open(shop.resolve("/orders.html"));
+            assertThat(list.locator("#orders tr.held")).hasCount(1);
+            list.locator("#stage").selectOption("CANCELED");
+            list.navigate(shop.toString());
+
+            list.goBack();
+
+            assertThat(list.locator("#connection")).hasText("Live");
+            assertThat(list.locator("#orders tr.held")).hasCount(1);
+            assertThat(list.locator("#stage").inputValue()).isEmpty();
+        }
+    }
+
     private static String[] seatsDownFrom(int highest, int count) {
         return IntStream.range(0, count)
                 .mapToObj(i -> TWELVE_SEATS.get(highest - i - 1))

@@ -206,6 +206,17 @@ class ShopBrowserIT {
     }
 
     @Test
+    void the_request_to_choose_seats_ends_with_the_first_choice() {
+        Page page = openShop();
+        page.getByText("Hold seats").click();
+        assertThat(page.locator("#message")).hasText("Choose some seats first.");
+
+        page.getByLabel("D4").check();
+
+        assertThat(page.locator("#message")).isEmpty();
+    }
+
+    @Test
     void an_empty_customer_is_refused() {
         Page page = openShop();
         page.evaluate("sessionStorage.setItem('shop', JSON.stringify({ customer: '', orders: [] }))");

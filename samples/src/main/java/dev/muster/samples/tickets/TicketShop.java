@@ -183,8 +183,16 @@ public final class TicketShop {
                 .descending(OrderRow::since)
                 .after(request.query("after").orElse(null));
         return request.query("stage")
-                .map(stage -> all.where(OrderRow::stage).is(OrderRow.Stage.valueOf(stage)))
+                .map(stage -> all.where(OrderRow::stage).is(parseStage(stage)))
                 .orElse(all);
+    }
+
+    private static OrderRow.Stage parseStage(String name) {
+        List<OrderRow.Stage> stages = List.of(OrderRow.Stage.values());
+        return stages.stream()
+                .filter(stage -> stage.name().equals(name))
+                .findFirst()
+                .orElseThrow(() -> new HttpProblem(400, "the stage must be one of " + stages));
     }
 
     /** Muster turns a failure into a problem document, with status 409 for a rejection that has a code. */

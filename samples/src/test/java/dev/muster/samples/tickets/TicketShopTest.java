@@ -63,6 +63,10 @@ class TicketShopTest {
                             () -> assertThat(get(node, "/orders?stage=HELD").body())
                                     .startsWith("{\"rows\":[{\"id\":\"1\",\"value\":{\"customer\":\"ann\",")
                                     .endsWith("Z\"}}],\"next\":null,\"failedEntities\":0}"));
+            assertRefused(
+                    get(node, "/orders?stage=sold"),
+                    400,
+                    "the stage must be one of [HELD, WAITING, WORKING, SOLD, CANCELED]");
             assertThat(get(node, "/orders?after=nonsense").statusCode()).isEqualTo(400);
             assertThat(get(node, "/live/orders?after=nonsense").statusCode()).isEqualTo(400);
         }
