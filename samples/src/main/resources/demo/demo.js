@@ -31,6 +31,9 @@ function show() {
   setText("connection", text);
   element("controls").hidden = !hasControls();
   setAttributes(element("heal"), { "aria-disabled": !model.isCut });
+  if (notice && !document.hidden) {
+    notice.untilMillis ??= Date.now() + NOTICE_MILLIS; // A tour can end while the visitor looks at another tab.
+  }
   const refusedIn = notice?.failure?.refusedIn;
   if (Date.now() > notice?.untilMillis || (refusedIn && refusedIn !== describeLauncher())) {
     notice = null;
@@ -58,17 +61,13 @@ function showStory() {
   }
 }
 
-function setNotice(content) {
-  notice = { ...content, untilMillis: Date.now() + NOTICE_MILLIS };
-}
-
 /** Runs an action of the visitor. A failure is shown for a while, and a refusal only as long as its cause lasts. */
 async function attempt(action) {
   notice = null;
   try {
     await action();
   } catch (failure) {
-    setNotice({ failure });
+    notice = { failure };
   }
 }
 
@@ -91,7 +90,7 @@ async function toggleTour() {
   showOwnCaption(null);
   try {
     await keepPolling(() => playTour(() => model, showOwnCaption, signal));
-    setNotice({ sentence: ownCaption.sentence });
+    notice = { sentence: ownCaption.sentence };
   } catch (failure) {
     if (!signal.aborted) {
       throw failure;

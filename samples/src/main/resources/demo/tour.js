@@ -30,12 +30,12 @@ export async function playTour(current, showCaption, signal) {
     showCaption((caption = { ...caption, panel, sentence, step: caption.step + 1, waiting: "" }));
   };
   const sleep = async (millis) => {
-    // Counting the timers would outlast the tour's lease in a hidden tab, where each takes a second.
+    // A timer takes a second in a hidden tab, so this reads the clock. Each renewal also updates other windows.
     for (const endMillis = Date.now() + millis; Date.now() < endMillis; ) {
       await new Promise((resolve) => setTimeout(resolve, CHECK_MILLIS));
       signal.throwIfAborted();
+      await post(`/control/tour/renew?tour=${id}`, { body: JSON.stringify(caption) });
     }
-    await post(`/control/tour/renew?tour=${id}`, { body: JSON.stringify(caption) });
   };
   /** Waits for a condition, and for at least `minMillis`, so that the visitor can read the step. */
   const until = async (goal, condition, minMillis = 0) => {
@@ -140,8 +140,10 @@ async function playPartition(near, far, { alive, find, press, say, sleep, until 
 
   say("presence", `The majority removed ${far}. Its visitors reconnect to ${majority} and repeat their waiting clicks, which count once.`);
   await press("heal");
-  const hasAllWrites = () => has(near, "apple") === wantsApple && has(near, "plum") === wantsPlum && find(near).reading.state.weather === "rain";
-  await until("the copies to merge", ({ isMerged }) => isMerged && hasAllWrites(), READING_MILLIS);
-  say("replicated-data", `Merged: every click counts, the set has both changes, and the register has the later write.`);
-  await until("the copies to merge", hasAllWrites, READING_MILLIS);
+  await until("the copies to merge", ({ isMerged }) => isMerged, READING_MILLIS);
+  // A visitor may have overwritten the tour's writes.
+  const hasAllWrites = has(near, "apple") === wantsApple && has(near, "plum") === wantsPlum && find(near).reading.state.weather === "rain";
+  const detail = hasAllWrites ? "the set has both changes, and the register has the later write" : "and all copies are equal again";
+  say("replicated-data", `Merged: every click counts, ${detail}.`);
+  await until("the next step", () => true, READING_MILLIS);
 }

@@ -5,6 +5,7 @@ const RETRY_MILLIS = 250;
 
 const waitingKeys = loadWaitingKeys(); // The idempotency keys of the visitor's unconfirmed clicks, oldest first.
 let servingOrigin = null;
+let isRetrying = false;
 let highestTotal = 0;
 let lastOwner = "";
 
@@ -24,7 +25,7 @@ export function showVisits({ nodes, observers }, launcher) {
   }
   servingOrigin = owner && serving.reading.origin;
   const fate = isLauncherLost ? "got no confirmation" : "will count when Visits is back";
-  setText("visits-waiting", waitingKeys.length && !owner ? `${formatCount(waitingKeys.length, "click")} of yours ${fate}.` : "");
+  setText("visits-waiting", waitingKeys.length && (!owner || isRetrying) ? `${formatCount(waitingKeys.length, "click")} of yours ${fate}.` : "");
   element("add-visit").disabled = isLauncherLost && !serving;
   if (owner && owner.name !== lastOwner) {
     setText("visits-move", lastOwner && `moved from ${lastOwner}`);
@@ -48,11 +49,12 @@ export function addVisit() {
 /** Repeats each click with its key, through any node, so it counts once. One at a time leaves connections for polls. */
 async function sendWaitingClicks() {
   while (waitingKeys.length) {
-    if (servingOrigin && (await post(`${servingOrigin}/api/visits?key=${waitingKeys[0]}`).then(() => true, () => false))) {
+    isRetrying = !servingOrigin || (await post(`${servingOrigin}/api/visits?key=${waitingKeys[0]}`).then(() => false, () => true));
+    if (isRetrying) {
+      await sleep(RETRY_MILLIS);
+    } else {
       waitingKeys.shift();
       saveWaitingKeys();
-    } else {
-      await sleep(RETRY_MILLIS);
     }
   }
 }

@@ -136,6 +136,32 @@ class DemoConsistencyBrowserIT {
         }
     }
 
+    @Test
+    void the_tour_goes_on_after_a_visitor_has_overwritten_its_register() {
+        playUntilStep(5);
+
+        press("snow on n1");
+
+        assertThat(page.locator("#narration")).hasText("Merged: every click counts, and all copies are equal again.");
+        assertThat(page.locator("#step")).hasText("Step 9 of 11");
+        assertThat(page.locator("#failure")).isEmpty();
+    }
+
+    @Test
+    void a_tour_that_has_ended_in_a_hidden_tab_shows_why_when_the_visitor_returns() throws Exception {
+        playUntilStep(1);
+        page.evaluate("Object.defineProperty(document, 'hidden', { value: true, configurable: true })");
+        demo.controls.tour().takeOver(() -> {});
+        assertThat(page.locator("#tour")).hasText("Play the tour");
+        page.clock().setFixedTime(System.currentTimeMillis() + 60_000);
+
+        page.evaluate("delete document.hidden");
+
+        assertThat(page.locator("#failure")).containsText("a control was used elsewhere");
+        page.clock().setFixedTime(System.currentTimeMillis() + 120_000);
+        assertThat(page.locator("#failure")).isEmpty();
+    }
+
     private static List<String> storyOf(Page window) {
         return window.locator("#narration, #step").allTextContents();
     }
@@ -264,6 +290,7 @@ class DemoConsistencyBrowserIT {
         press("Add a visit");
 
         page.waitForCondition(() -> attempts.size() >= 3);
+        assertThat(page.locator("#visits-waiting")).hasText("1 click of yours will count when Visits is back.");
         page.waitForResponse(response -> response.url().contains("/api/visits"), page::unrouteAll);
         assertThat(storedVisits()).isEqualTo(before + 1);
         assertThat(page.locator("#failure")).isEmpty();

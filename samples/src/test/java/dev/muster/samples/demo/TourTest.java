@@ -48,7 +48,27 @@ class TourTest {
         assertThat(play(false, "none", "hidden")).isEqualTo("ended running running running");
     }
 
+    @Test
+    void other_windows_get_every_sentence_including_the_result() throws IOException {
+        List<String> sentences = run(true, "none", "none").stream().skip(1).toList();
+
+        assertThat(sentences).hasSize(11).last().asString().contains("lost none");
+        assertThat(sentences.get(7)).endsWith("the register has the later write.");
+    }
+
+    @Test
+    void the_tour_goes_on_after_a_visitor_has_overwritten_its_register() throws IOException {
+        assertThat(run(true, "none", "overwritten"))
+                .startsWith("ended running running running")
+                .contains("Merged: every click counts, and all copies are equal again.");
+    }
+
     private String play(boolean canCut, String control, String trouble) throws IOException {
+        return run(canCut, control, trouble).get(0);
+    }
+
+    /** Returns a line with the outcome, and one for each sentence that other windows could show. */
+    private List<String> run(boolean canCut, String control, String trouble) throws IOException {
         assumeTrue(Files.isExecutable(NODE), "needs the package nodejs");
         for (String resource : List.of("/demo/tour.js", "/tour/fake-page.js", "/tour/play.js")) {
             try (InputStream in = TourTest.class.getResourceAsStream(resource)) {
@@ -64,7 +84,10 @@ class TourTest {
                 .redirectErrorStream(true)
                 .start();
         try (InputStream out = process.getInputStream()) {
-            return new String(out.readAllBytes(), StandardCharsets.UTF_8).strip();
+            return new String(out.readAllBytes(), StandardCharsets.UTF_8)
+                    .strip()
+                    .lines()
+                    .toList();
         }
     }
 }
