@@ -71,7 +71,8 @@ class StoreDiscoveryIT {
                 assertThat(relay.inputReader().readLine()).isEqualTo("listening");
                 environment.put(
                         "MUSTER_PERSISTENCE_POSTGRESQL_URL",
-                        server.createDatabase().replaceFirst("//[^/]*", "//" + database.host() + ":5432"));
+                        server.createDatabase().replaceFirst("//[^/]*", "//" + database.host() + ":5432")
+                                + "&sslmode=disable");
                 replaceAllNodesTwice(network);
             } finally {
                 relay.destroyForcibly();
