@@ -493,6 +493,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
                     input.queueOrRefuse(this);
                 }
             }
+            case PUT_BACK -> putBack(inputOf(subject));
             case REFUSE_AS_STOPPED -> inputOf(subject).refuse(this, Refusal.STOPPED, null);
             case REFUSE_DURING_BACKOFF -> inputOf(subject).refuse(this, Refusal.BACKING_OFF, null);
             case REFUSE_WITHOUT_LEASE -> inputOf(subject).refuse(this, Refusal.AWAITING_LEASE, null);

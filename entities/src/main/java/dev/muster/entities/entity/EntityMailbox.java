@@ -245,9 +245,15 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
 
     /** Makes a request whose turn had come the oldest waiting one again. */
     final void putBack(RequestDelivery delivery) {
+        putBack(newRequest(delivery));
+    }
+
+    final void putBack(QueuedInput input) {
         InputQueue queue = getOrCreateQueue();
-        queue.onRequestAdded();
-        queue.putBack(newRequest(delivery));
+        if (input.request() != null) {
+            queue.onRequestAdded();
+        }
+        queue.putBack(input);
     }
 
     final void onWriteCommitted() {

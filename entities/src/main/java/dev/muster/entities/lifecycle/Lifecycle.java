@@ -206,7 +206,9 @@ public final class Lifecycle {
         }
         if (revives(input)) {
             isRegisteringForRequests = input instanceof Request;
-            return input == Control.ACTIVATE ? revive(conditions) : concat(STASH, revive(conditions));
+            return input == Control.ACTIVATE
+                    ? revive(conditions)
+                    : concat(List.of(Output.PUT_BACK), revive(conditions));
         }
         if (input == OwnWork.PIPE_RESULT && instance != Instance.PREPARED) { // It belongs to an earlier instance.
             return List.of(Output.DETACH_RESULT);

@@ -17,6 +17,8 @@ public enum Output {
     SERVE_READ,
     /** Keeps it until the entity is active or dormant. */
     STASH,
+    /** Like {@link #STASH}, for an input whose turn has come, so that it stays ahead of the queued ones. */
+    PUT_BACK,
     REFUSE_AS_STOPPED,
     /** Stashes a tell instead. */
     REFUSE_DURING_BACKOFF,

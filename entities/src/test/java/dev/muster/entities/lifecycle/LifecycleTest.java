@@ -284,7 +284,7 @@ class LifecycleTest {
     void a_call_revives_a_dormant_entity_without_another_recovery() {
         becomeDormant();
 
-        assertThat(entity.receive(CALL)).containsExactly(Output.STASH, ADD_TO_REMEMBERED);
+        assertThat(entity.receive(CALL)).containsExactly(Output.PUT_BACK, ADD_TO_REMEMBERED);
         assertThat(entity.storeAnswers(SUCCEEDED)).startsWith(RUN_ON_ACTIVATE, HANDLE);
     }
 

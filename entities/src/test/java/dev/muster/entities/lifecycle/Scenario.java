@@ -94,6 +94,7 @@ final class Scenario implements Conditions {
             }
             switch (output) {
                 case STASH -> stash.add(input);
+                case PUT_BACK -> stash.addFirst(input);
                 case ANSWER_PROBES,
                         CLEAR_QUEUE,
                         REFUSE_QUEUED_AS_START_FAILED,

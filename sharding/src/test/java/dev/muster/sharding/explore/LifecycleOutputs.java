@@ -34,7 +34,7 @@ final class LifecycleOutputs implements Conditions {
         for (Output output : outputs) {
             switch (output) {
                 case HANDLE -> world.handle(item);
-                case STASH -> isStashed = true;
+                case STASH, PUT_BACK -> isStashed = true;
                 case REFUSE_QUEUED_AS_START_FAILED -> isStashed = false;
                 case CREATE_INSTANCE -> perform(lifecycle.onInstanceCreated(false, this));
                 case FAIL_START_WITHOUT_LEASE -> perform(lifecycle.onStartFailed(RequestObstacle.NO_LEASE, this));

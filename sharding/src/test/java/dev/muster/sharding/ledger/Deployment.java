@@ -101,9 +101,13 @@ final class Deployment {
         staying().forEach(node -> node.startShards(LedgerRelease.ACCOUNT));
         Oracle oracle = new Oracle(ledger, cluster.nodes());
         long endNanos = ledger.now() + MAX_SETTLING_TIME.toNanos();
-        do {
+        boolean isSettled = false;
+        while (!isSettled && ledger.now() < endNanos) {
+            int runsBefore = ledger.runs().size(); // The asks of a node that has left are not open, but may still run.
             scheduler.advance(Duration.ofSeconds(1));
-        } while (ledger.now() < endNanos && ledger.entries().stream().anyMatch(oracle::isOpen));
+            isSettled = ledger.runs().size() == runsBefore
+                    && ledger.entries().stream().noneMatch(oracle::isOpen);
+        }
         oracle.check();
         new RunOracle(ledger).check();
     }

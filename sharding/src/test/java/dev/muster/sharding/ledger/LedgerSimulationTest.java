@@ -138,6 +138,12 @@ class LedgerSimulationTest {
         assertThat(runPinned(5972, Profile.FULL)).isEmpty();
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {6060, 7751})
+    void the_tell_that_revives_an_erased_entity_stays_ahead_of_the_queued_ones(int seed) {
+        assertThat(runPinned(seed, Profile.FULL)).isEmpty();
+    }
+
     /** The course of the last seed depends on what its JVM has run before. */
     @Test
     void keyed_asks_stay_in_order_when_their_reservations_end_with_their_shard() {

@@ -2,6 +2,7 @@ package dev.muster.sharding.ledger;
 
 import dev.muster.entities.foundation.request.EntityName;
 import dev.muster.sharding.RequestOutcome;
+import dev.muster.sharding.WriteFailed;
 import dev.muster.sharding.ledger.LedgerEntry.Mode;
 import dev.muster.sharding.ledger.LedgerEntry.Work;
 import dev.muster.sharding.testkit.simulation.RoutedNode;
@@ -50,7 +51,17 @@ final class Oracle {
                 && entry.effects == 0
                 && entry.failure == null
                 && !entry.isDiscarded()
+                && !isDiscardedWithGroup(entry)
                 && !isResultForErasedEntity(entry);
+    }
+
+    /** The effects of an ask wait for the commit of its group, even if the ask itself writes nothing. */
+    private boolean isDiscardedWithGroup(LedgerEntry entry) {
+        HandlerRun parent = entry.parentRun;
+        return parent != null
+                && parent.entry.failure != null
+                && ledger.groupOf(parent).stream()
+                        .anyMatch(run -> !run.isCommitted && run.entry.failure instanceof WriteFailed);
     }
 
     /** An erasure removes the entity that has started a pipe or a call, so there is no handler left for the result. */
