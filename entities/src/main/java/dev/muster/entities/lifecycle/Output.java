@@ -17,7 +17,7 @@ public enum Output {
     SERVE_READ,
     /** Keeps it until the entity is active or dormant. */
     STASH,
-    /** Like {@link #STASH}, for an input whose turn has come, so that it stays ahead of the queued ones. */
+    /** Puts the input at the front of the queue, so that it runs first once the entity is active. */
     PUT_BACK,
     REFUSE_AS_STOPPED,
     /** Stashes a tell instead. */
